@@ -19,7 +19,8 @@ _OPERATORS = frozenset({"In", "NotIn", "Exists", "DoesNotExist"})
 def within_disruption_budgets(given: GuardInput) -> GuardVerdict:
     """A deleted pod is judged as the eviction API would judge it (source: Kubernetes "API-initiated Eviction").
 
-    A rollout may not take ready pods below ``status.desiredHealthy``. One that takes none is allowed.
+    A rollout may not take ready pods below ``status.desiredHealthy``. One that takes none is allowed. It waits
+    only as for guard ``min-healthy``.
     """
     found = disruption_of(given)
     if found is None:
@@ -54,6 +55,7 @@ def _judge(given: GuardInput, budget: Object, found: Disruption) -> GuardVerdict
             return deny(
                 "DisruptionBudgetSpent",
                 f"{given.step.action} may leave {found.left} pods ready; {name} wants {wanted}",
+                retry_at=found.retry_at,
             )
         return None
     if not pods.ready(given.target) and _unready_may_go(given.target, budget, healthy, wanted):

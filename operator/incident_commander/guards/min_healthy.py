@@ -9,7 +9,8 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 def enough_healthy(given: GuardInput) -> GuardVerdict:
     """``spec.limits.minHealthyPercent`` of the wanted pods. A step that takes no ready pod is always allowed:
-    the pods that do not serve are what it is to mend.
+    the pods that do not serve are what it is to mend. A rollout waits for pods that have just crashed and are ready
+    again: they fail once more, or count after a minute.
     """
     found = disruption_of(given)
     if found is None:
@@ -24,4 +25,5 @@ def enough_healthy(given: GuardInput) -> GuardVerdict:
         "BelowHealthyFloor",
         f"{given.step.action} may leave {found.left} of {found.desired} pods of {given.step.target} ready; the policy"
         f" wants {floor} ({percent} %, spec.limits.minHealthyPercent)",
+        retry_at=found.retry_at,
     )

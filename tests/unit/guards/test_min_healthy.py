@@ -1,6 +1,7 @@
 """Enough ready pods stay; mending what does not serve is never held up by that."""
 
 from dataclasses import replace
+from datetime import timedelta
 from typing import Any
 
 import pytest
@@ -8,8 +9,8 @@ import pytest
 from incident_commander.api.plan import ActionName
 from incident_commander.guards.min_healthy import enough_healthy
 from incident_commander.ports import Object
-from tests.unit.actions.workloads import node, workload
-from tests.unit.guards.scene import pod_scene, policy, scene
+from tests.unit.actions.workloads import node, pod, workload
+from tests.unit.guards.scene import NOW, pod_scene, policy, scene
 
 
 def sized(kind: str, replicas: int, ready: int, **spec: Any) -> Object:
@@ -87,3 +88,20 @@ def test_another_environment_rolls_out_as_other_resources_do() -> None:
     given = scene(target=sized("StatefulSet", 1, 1))
     step = given.step.model_copy(update={"action": ActionName.SET_ENV})
     assert enough_healthy(replace(given, step=step)).reason == "BelowHealthyFloor"
+
+
+def back_since(seconds: int | None) -> Object:
+    """A ready pod whose container has crashed and runs again; None: one that has never crashed."""
+    made = pod(f"web-{seconds}")
+    if seconds is not None:
+        state = {"running": {"startedAt": (NOW - timedelta(seconds=seconds)).isoformat()}}
+        name = made["spec"]["containers"][0]["name"]
+        made["status"]["containerStatuses"] = [{"name": name, "restartCount": 3, "state": state}]
+    return made
+
+
+@pytest.mark.parametrize(("running", "waits"), [([2], True), ([61], False), ([None], False), ([2, None], False)])
+def test_a_rollout_waits_for_pods_that_are_ready_between_two_crashes(running: list[int | None], waits: bool) -> None:
+    target = sized("Deployment", len(running), len(running), strategy={"type": "Recreate"})
+    verdict = enough_healthy(scene(target=target, related={"pods": [back_since(seconds) for seconds in running]}))
+    assert (verdict.reason, verdict.retry_at is not None) == ("BelowHealthyFloor", waits)
