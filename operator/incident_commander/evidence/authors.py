@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Any, NamedTuple
 
 from incident_commander.api.kinds import NODE, Kind
@@ -25,25 +25,38 @@ _TOOLS = {
     "kubelet": "the kubelet",
     FIELD_MANAGER_EXECUTOR: "Incident Commander",
 }
+_BORN = timedelta(seconds=2)
+"""An object and the first record of its fields have their times from two looks at the clock."""
 
 
 class Edit(NamedTuple):
-    """When somebody wrote what the object is configured with."""
+    """When somebody wrote what the object is configured with. ``path``: where that time stands in it."""
 
     at: datetime
     by: str
+    path: str = ""
 
 
-def last_edit(kind: Kind, obj: Object) -> Edit | None:
-    """By ``managedFields``, whose times have whole seconds. None where nobody is on record."""
-    found = [
-        Edit(at, fields.text(entry, "manager"))
-        for entry in fields.items(obj, "metadata", "managedFields")
+def _edits(obj: Object | None, kind: Kind | None) -> list[Edit]:
+    """By ``managedFields``, whose times have whole seconds; who reports a status edits nothing."""
+    return [
+        Edit(at, fields.text(entry, "manager"), f"metadata.managedFields[{n}].time")
+        for n, entry in enumerate(fields.items(obj, "metadata", "managedFields"))
         if (at := fields.moment(entry, "time")) is not None
         and fields.text(entry, "subresource") != "status"
         and _decides(kind, fields.mapping(entry, "fieldsV1"))
     ]
-    return max(found, default=None)
+
+
+def last_edit(obj: Object | None, kind: Kind | None = None) -> Edit | None:
+    """None where nobody is on record. ``kind`` matters for a node alone."""
+    return max(_edits(obj, kind), default=None)
+
+
+def last_alteration(obj: Object | None) -> Edit | None:
+    """The last edit, unless that made the object."""
+    edit, born = last_edit(obj), fields.created(obj or {})
+    return edit if edit is not None and (born is None or edit.at - born > _BORN) else None
 
 
 def tool(manager: str) -> str:
@@ -53,7 +66,7 @@ def tool(manager: str) -> str:
     return known or (manager.replace("-", " ", 1) if manager.startswith("kubectl-") else manager) or "somebody"
 
 
-def _decides(kind: Kind, owned: dict[str, Any]) -> bool:
+def _decides(kind: Kind | None, owned: dict[str, Any]) -> bool:
     """Whether any of these fields (``fieldsV1``) is content; without a list of them, it may be."""
     if not owned:
         return True

@@ -1,5 +1,5 @@
-from incident_commander.api.kinds import DEPLOYMENT, NODE
-from incident_commander.evidence.authors import last_edit, tool
+from incident_commander.api.kinds import NODE
+from incident_commander.evidence.authors import last_alteration, last_edit, tool
 
 
 def test_the_last_who_wrote_content_is_named():
@@ -13,15 +13,24 @@ def test_the_last_who_wrote_content_is_named():
         entry("kube-controller-manager", 3, counted),
         entry("kube-controller-manager", 4, {"f:status": {}}, subresource="status"),
     ]
-    found = last_edit(DEPLOYMENT, {"metadata": {"managedFields": entries}})
+    found = last_edit({"metadata": {"managedFields": entries}})
     assert found is not None
     assert found.by == "kubectl-edit"
     assert (
-        last_edit(NODE, {"metadata": {"managedFields": [entry("kubelet", 1, {"f:spec": {"f:podCIDR": {}}})]}}) is None
+        last_edit({"metadata": {"managedFields": [entry("kubelet", 1, {"f:spec": {"f:podCIDR": {}}})]}}, NODE) is None
     )
-    assert last_edit(DEPLOYMENT, {"metadata": {}}) is None
+    assert last_edit({"metadata": {}}) is None
 
 
 def test_tools_are_named_as_people_know_them():
     found = [tool(m) for m in ("kubectl-client-side-apply", "kubectl-edit", "argocd-controller", "my-operator", "")]
     assert found == ["kubectl apply", "kubectl edit", "Argo CD", "my-operator", "somebody"]
+
+
+def test_neither_its_making_nor_the_address_of_its_load_balancer_alters_a_service():
+    made = {"manager": "helm", "time": "2026-01-31T12:00:01Z"}
+    reported = {"manager": "cloud-controller-manager", "time": "2026-01-31T13:00:00Z", "subresource": "status"}
+    meta = {"creationTimestamp": "2026-01-31T12:00:00Z", "managedFields": [made, reported]}
+    assert last_alteration({"metadata": meta}) is None
+    meta["managedFields"].append({"manager": "kubectl-edit", "time": "2026-01-31T12:30:00Z"})
+    assert last_alteration({"metadata": meta})[1:] == ("kubectl-edit", "metadata.managedFields[2].time")

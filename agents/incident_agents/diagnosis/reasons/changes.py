@@ -12,12 +12,11 @@ from incident_agents.diagnosis.topology.configuration import files
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
-from incident_commander.evidence.authors import tool
+from incident_commander.evidence.authors import last_alteration, tool
 from incident_commander.ports import Object
 
 LATELY = timedelta(days=2)
 """What fills up, or wears somebody out, may take so long to be felt."""
-_BORN = timedelta(seconds=2)
 
 
 class Change(NamedTuple):
@@ -25,14 +24,6 @@ class Change(NamedTuple):
 
     at: datetime
     words: str
-    cited: Citation
-
-
-class Edit(NamedTuple):
-    """Who wrote an object, and where that stands."""
-
-    at: datetime
-    by: str
     cited: Citation
 
 
@@ -51,9 +42,9 @@ def last_change(case: Case, workload: Workload) -> Change | None:
 
 def _edits(case: Case, workload: Workload) -> Iterator[Change]:
     for source in files(case, workload):
-        if (edit := last_edit(source)) is not None:
-            words = f"{edit.by} changed {_named(source)}, which {workload.short} reads, {ago(case, edit.at)}"
-            yield Change(edit.at, words, edit.cited)
+        if (edit := last_alteration(source)) is not None:
+            words = f"{tool(edit.by)} changed {_named(source)}, which {workload.short} reads, {ago(case, edit.at)}"
+            yield Change(edit.at, words, citing.of_object(source, edit.path))
 
 
 def _releases(case: Case, workload: Workload) -> Iterator[Change]:
@@ -63,17 +54,6 @@ def _releases(case: Case, workload: Workload) -> Iterator[Change]:
         what = f"the newest revision of {workload.short} ({image})" if len(workload.revisions) > 1 else workload.short
         cited = citing.of_object(newest.source, "metadata.creationTimestamp")
         yield Change(newest.since, f"{what} came {ago(case, newest.since)}", cited)
-
-
-def last_edit(source: Object) -> Edit | None:
-    """When somebody changed a ConfigMap, a Secret or a Service last after it was made."""
-    born = fields.created(source)
-    found = [
-        Edit(at, tool(fields.text(entry, "manager")), citing.of_object(source, f"metadata.managedFields[{n}].time"))
-        for n, entry in enumerate(fields.items(source, "metadata", "managedFields"))
-        if (at := fields.moment(entry, "time")) is not None and (born is None or at - born > _BORN)
-    ]
-    return max(found, key=lambda edit: edit.at, default=None)
 
 
 def _named(config_map: Object) -> str:

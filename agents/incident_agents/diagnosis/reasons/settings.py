@@ -8,13 +8,15 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.reasons.changes import Edit, ago, last_edit
+from incident_agents.diagnosis.reasons.changes import ago
 from incident_agents.diagnosis.reasons.reason import Reason
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
-from incident_commander.evidence import fields
+from incident_commander.evidence import citing, fields
+from incident_commander.evidence.authors import Edit, last_alteration, tool
 from incident_commander.evidence.mounts import read_by
+from incident_commander.ports import Object
 
 _OF_SETTINGS = re.compile(
     r"\b(?:pars(?:e|er|ing)\b|syntax|unmarshal|ya?ml\b|toml\b|json: |directive|config(?:uration)?\b.{0,60}"
@@ -37,7 +39,11 @@ class _Source:
     keys: Sequence[str]
     folders: tuple[str, ...]
     is_volume: bool
-    edit: Edit | None
+    object: Object
+
+    @property
+    def edit(self) -> Edit | None:
+        return last_alteration(self.object)
 
     def __str__(self) -> str:
         return f"{self.name} ({self.keys[0]})" if len(self.keys) == 1 else self.name
@@ -61,11 +67,11 @@ def complained_of(case: Case, finding: Finding) -> Reason | None:
     if meant is None and source.edit is None and finding.cause is Cause.CRASH_AFTER_ROLLOUT:
         return None  # the revision before ran with the same file
     edit = source.edit
-    written = f", which {edit.by} changed last, {ago(case, edit.at)}," if edit is not None else ""
-    tail = f"; {edit.by} changed it last." if edit is not None else "."
+    written = f", which {tool(edit.by)} changed last, {ago(case, edit.at)}," if edit is not None else ""
+    tail = f"; {tool(edit.by)} changed it last." if edit is not None else "."
     return Reason(
         f"{source}{written} is not accepted",
-        (edit.cited,) if edit is not None else (),
+        (citing.of_object(source.object, edit.path),) if edit is not None else (),
         "" if finding.facts.get("remedy") else f"Correct or remove in {source} what its last line names{tail}",
         sure=meant is not None,
     )
@@ -79,9 +85,8 @@ def _sources(case: Case, workload: Workload) -> Iterator[_Source]:
         folders = (fields.text(mount, "mountPath") for mount in mounts if fields.text(mount, "name") in volumes)
         found = case.find(kind, workload.namespace, name)
         keys = list(fields.mapping(found, "data"))
-        edit = last_edit(found) if found is not None else None
         places = tuple(place.rstrip("/") for place in folders if place != "/")
-        yield _Source(f"{kind.kind} {name}", keys, places, bool(volumes), edit)
+        yield _Source(f"{kind.kind} {name}", keys, places, bool(volumes), found or {})
 
 
 def _holds(volume: object, name: str) -> bool:

@@ -11,6 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields, pods
+from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.mounts import read_by
 from incident_commander.evidence.revisions import releases
 from incident_commander.evidence.trim import applied_data
@@ -99,10 +100,10 @@ def outdated(workload: Workload) -> str:
 
 def _changed_at(workload: Workload, kind: Kind, name: str) -> datetime | None:
     """By the object itself, or, where nobody may read it, by the journal of changes."""
-    found = workload.evidence.find(kind, workload.namespace, name)
-    times = [fields.moment(entry, "time") for entry in fields.items(found, "metadata", "managedFields")]
+    edit = last_edit(workload.evidence.find(kind, workload.namespace, name))
+    times = [edit.at] if edit is not None else []
     times += [v.at for v in versions_of(workload.evidence.versions, kind, workload.namespace, name) if v.digest]
-    return max((at for at in times if at is not None), default=None)
+    return max(times, default=None)
 
 
 def _tried_after(pod: Object, at: datetime) -> bool:

@@ -188,7 +188,7 @@ def _left_out(key: Key) -> bool:
 
 
 def _present(kind: Kind, obj: Object, before: _Present | None, now: datetime) -> _Present:
-    uid, edit = fields.text(obj, "metadata", "uid"), last_edit(kind, obj)
+    uid, edit = fields.text(obj, "metadata", "uid"), last_edit(obj, kind)
     if kind == SECRET:
         # Only its metadata was asked for: who wrote it, and when, is all that is known.
         written = repr(edit).encode()

@@ -18,6 +18,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation, CitationKind
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.webhooks import failed_call
 from incident_commander.ports import Object
@@ -150,9 +151,8 @@ def _changed(behind: Workload | None, configuration: Object | None, call: _Call)
     """Whether the certificate that is expected was written after the pods began to show theirs."""
     if behind is None or configuration is None or not _CERTIFICATE.search(call.why):
         return ""
-    edits = fields.items(configuration, "metadata", "managedFields")
-    written = max((at for edit in edits if (at := fields.moment(edit, "time"))), default=None)
+    written = last_edit(configuration)
     started: list[datetime] = [at for pod in behind.ready if (at := fields.moment(pod, "status", "startTime"))]
-    if written is None or not started or max(started) >= written:
+    if written is None or not started or max(started) >= written.at:
         return ""
-    return f"; {reference(configuration)} was changed at {written:%H:%M} UTC, and its pods have run since before"
+    return f"; {reference(configuration)} was changed at {written.at:%H:%M} UTC, and its pods have run since before"

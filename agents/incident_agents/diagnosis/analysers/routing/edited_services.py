@@ -6,7 +6,6 @@ from collections.abc import Collection
 from typing import Any
 
 from incident_agents.diagnosis.case import Case, once
-from incident_agents.diagnosis.reasons.changes import last_edit
 from incident_agents.diagnosis.symptoms.presumed_callers import presumed_callers
 from incident_agents.diagnosis.topology.callers import asked_port
 from incident_agents.diagnosis.topology.calls import calls
@@ -15,6 +14,7 @@ from incident_agents.diagnosis.topology.stores import behind_service, ports_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.evidence import fields
+from incident_commander.evidence.authors import last_alteration
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.trim import applied
 from incident_commander.evidence.versions import versions_of
@@ -34,7 +34,7 @@ def led_away(case: Case, service: Object, port: dict[str, Any], offered: Collect
 
 def cut_off(case: Case, service: Object) -> list[Workload]:
     """Who is presumed to call it, by the time of its last edit."""
-    edit = last_edit(service)
+    edit = last_alteration(service)
     return presumed_callers(case, fields.namespace(service), edit.at if edit is not None else None)
 
 

@@ -14,6 +14,7 @@ from incident_agents.diagnosis.finding import Finding, of_object
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
@@ -47,11 +48,8 @@ def contradictory(case: Case) -> Iterator[Finding]:
 
 
 def _sure(case: Case, ingress: Object) -> int:
-    made = fields.created(ingress)
-    changed = [
-        at for e in fields.items(ingress, "metadata", "managedFields") if (at := fields.moment(e, "time")) is not None
-    ]
-    latest = max((at for at in (made, *changed) if at is not None), default=None)
+    edit = last_edit(ingress)
+    latest = edit.at if edit is not None else fields.created(ingress)
     return _FELT if latest is None or case.now - latest <= _NEW else _OLD
 
 

@@ -60,12 +60,12 @@ def _serves(ingress: Object, asked: SplitResult) -> bool:
 
 
 def _edited(case: Case, ingress: Object) -> bool:
-    edit, made = last_edit(kinds.INGRESS, ingress), fields.created(ingress)
+    edit, made = last_edit(ingress), fields.created(ingress)
     return edit is not None and case.now - edit.at < _NEW and made is not None and edit.at - made > timedelta(minutes=1)
 
 
 def _finding(ingress: Object, asked: SplitResult) -> Finding:
-    name, edit = fields.name(ingress), last_edit(kinds.INGRESS, ingress)
+    name, edit = fields.name(ingress), last_edit(ingress)
     hosts = ", ".join(_hosts(ingress)) or "no host"
     by = f", since {tool(edit.by)} changed it at {edit.at:%H:%M} UTC" if edit is not None else ""
     return of_object(

@@ -18,6 +18,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.addresses import Address, hosts, is_ip
+from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.levels import level_of
@@ -47,8 +48,7 @@ def _finding(
     case: Case, workload: Workload, source: Object, suffering: tuple[Workload, ...], former: tuple[str, Log, str] | None
 ) -> Finding:
     name = fields.name(source)
-    entries = fields.items(source, "metadata", "managedFields")
-    times = [(at, n) for n, entry in enumerate(entries) if (at := fields.moment(entry, "time")) is not None]
+    edit = last_edit(source)
     still = f", and still asks {former[0]}, which does not stand there any more" if former is not None else ""
     return of_workload(
         Cause.CONFIGURATION_CHANGED,
@@ -59,7 +59,7 @@ def _finding(
         f"one{still}",
         evidence=(
             *([citing.of_log(former[1], former[2])] if former is not None else []),
-            *(citing.of_object(source, f"metadata.managedFields[{n}].time") for _, n in sorted(times)[-1:]),
+            *([citing.of_object(source, edit.path)] if edit is not None else []),
             *(
                 citing.of_object(workload.living[0], f"{container.path}.state.running.startedAt")
                 for container in list(pods.containers(workload.living[0]))[:1]

@@ -12,10 +12,10 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
+from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.mounts import of_environment, read_by
 from incident_commander.evidence.owners import claims_of
-from incident_commander.ports import Object
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,12 +38,12 @@ def rotated(case: Case, workload: Workload, refused: Sequence[str]) -> Rotated |
             started = fields.moment(container.status, "state", "running", "startedAt")
             for use in of_environment(container.spec):
                 source = case.find(use.kind, fields.namespace(pod), use.name)
-                edit = _last_edit(source)
-                if source is not None and edit is not None and started is not None and edit[0] > started:
+                edit = last_edit(source)
+                if source is not None and edit is not None and started is not None and edit.at > started:
                     read = citing.of_object(pod, f"{container.path}.state.running.startedAt")
                     name = f"{use.kind.kind} {use.name}"
-                    evidence = citing.of_object(source, edit[1]), read
-                    found.append((edit[0], Rotated(name, evidence, _restart(workload, name))))
+                    evidence = citing.of_object(source, edit.path), read
+                    found.append((edit.at, Rotated(name, evidence, _restart(workload, name))))
     return max(found, key=lambda pair: pair[0], default=(None, None))[1]
 
 
@@ -104,8 +104,3 @@ def unread(case: Case, store: Workload) -> Unread | None:
         )
         return Unread(words, remedy, kept=True)
     return Unread(words, _restart(store, source), kept=False)
-
-
-def _last_edit(obj: Object | None) -> tuple[datetime, str] | None:
-    times = [(fields.moment(e, "time"), n) for n, e in enumerate(fields.items(obj, "metadata", "managedFields"))]
-    return max(((at, f"metadata.managedFields[{n}].time") for at, n in times if at is not None), default=None)
