@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Container ${facts.container} of ${object.kind} ${object.name} runs and does not answer on port ${facts.port}, also after it was replaced. Look for a deadlock or for something that it waits for.
+          Container ${facts.container} of ${object.kind} ${object.name} runs and does not answer on port ${facts.port}. See what it waits for; a silent log points to a deadlock: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container}

@@ -579,7 +579,8 @@ class Cause(enum.StrEnum):
             "not-answering",
             "Replacing pods was not possible or did not help; what the application waits for is in the application.",
             "Container ${facts.container} of ${object.kind} ${object.name} runs and does not answer on port "
-            "${facts.port}, also after it was replaced. Look for a deadlock or for something that it waits for.",
+            "${facts.port}. See what it waits for; a silent log points to a deadlock: kubectl logs -n "
+            "${object.namespace} ${facts.pod} -c ${facts.container}",
         ),
         brought_by="any",
         avoid="a laxer probe: requests would go to who does not answer",
