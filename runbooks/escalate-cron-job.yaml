@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          CronJob ${object.name} failed ${facts.failures} times: ${facts.failure}. Read the log of its last Job (${facts.job}); it goes on starting new ones.
+          Job ${facts.job} failed (${facts.failure}); read its log. The next comes by schedule. If it may run twice: kubectl create job -n ${object.namespace} --from=cronjob/${object.name} NAME

@@ -174,12 +174,12 @@ def _cron_job(case: Case, cron_job: Object) -> Finding | None:
     if (interrupted := interruption(case, last)) is not None:
         advice = {"remedy": interrupted.remedy}
     name = fields.name(cron_job)
+    which = f"{failures} Jobs failed, the latest is" if failures > 1 else "Job failed,"
     return of_object(
         Cause.CRON_JOB_FAILING,
         cron_job,
         confidence=80 if failures >= 2 else 70 if failures == 1 else 58,
-        summary=f"CronJob {name}: its last {max(failures, 1)} Jobs failed, the latest is {fields.name(last)} "
-        f"({failure}){said}",
+        summary=f"CronJob {name}: its last {which} {fields.name(last)} ({failure}){said}",
         evidence=(*evidence, *_last_success(cron_job)),
         facts={"cronJob": name, "job": fields.name(last), "failures": str(max(failures, 1)), "failure": failure}
         | advice
