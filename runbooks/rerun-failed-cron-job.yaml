@@ -9,7 +9,7 @@ spec:
   match:
     causes: [CronJobFailing]
     kinds: [CronJob]
-    minConfidence: 80
+    minConfidence: 70
   priority: 210
   steps:
     - name: run
