@@ -55,7 +55,7 @@ _POSTGRES = re.compile(rb"(?:\[[\d-]+\] |\S+@\S+ )*(?:\[[\d-]+\] )?(STATEMENT|DE
 _CONTINUED = re.compile(
     rb"Caused by: |Suppressed: |\.\.\. \d+ (?:more|common frames)|--- End of |---> |at \S+[.(]|goroutine \d+ \["
     rb"|created by \S+[./]|exit status \d|\[signal |During handling of the above|The above exception was the direct"
-    rb"|#\d+ |Stack trace:|[}\])]+[;,]?$|note: run with `|note: Some details|stack backtrace:|thrown in "
+    rb"|#\d+ |Stack trace:|[}\])]+[;,]?$|note: run with `|note: Some details|stack (?:backtrace|traceback):|thrown in "
     rb"|from \S+:\d+:in "
 )
 _OF_PROCESS = re.compile(rb"\[\w+\] <\d+\.\d+\.\d+> ?(?:$|(?= ))")

@@ -53,7 +53,7 @@ _LETTER = re.compile(rb"([EWIFD])(?:\d{4}(?:\d\d)? |, \[)|\s([EWIFD])\s")
 _THROWN = re.compile(
     rb"(?:[\w$]+[./:])*[\w$]*(?:Exception|Error|Throwable|Failure)\b(?=:|$| \(|\s*\[)"
     rb"|(?:panic|fatal error): |thread '[^']*'(?: \(\d+\))? panicked at |PHP Fatal error|Unhandled exception|Uncaught |"
-    rb"Exception in thread |Unhandled Rejection|\S+:\d+:in [`']"
+    rb"Exception in thread |Unhandled Rejection|\S+:\d+:in [`']|\S*lua(?:jit|[\d.]*): \S+:\d+: "
 )
 
 SEARCHED = 160

@@ -37,7 +37,7 @@ PASSED = timedelta(minutes=5)
 _DIGITS = b"0123456789"
 _IDS = re.compile(rb"[0-9a-fA-F-]{16,}")
 _STATUS = re.compile(rb"(?<![\w.])[1-5]\d\d(?![\w.])")
-_OF_REQUESTS = (b"HTTP", b"http", b"status", b"code")
+_OF_REQUESTS = (b"HTTP", b"http", b"status", b"code", b"GET ", b"POST ", b"PUT ", b"PATCH ", b"DELETE ")
 """In such lines a number of three digits may tell what went well from what did not."""
 _TIMED = 40
 """Lines of one record, at most: a stack trace has the time of the line above it."""
@@ -183,6 +183,11 @@ class Listened:
         return range(place, max(-1, place - _TIMED), -1)
 
     @cached_property
+    def begins(self) -> datetime | None:
+        """The first time that it tells; a banner may stand before that."""
+        return next((at for line in self.log.lines[:_TIMED] if (at := _time_of(line)) is not None), None)
+
+    @cached_property
     def _ends(self) -> datetime | None:
         return self.told_at(len(self.log.lines) - 1)
 
@@ -194,8 +199,7 @@ class Listened:
 
     @cached_property
     def _span(self) -> timedelta:
-        starts = next((at for line in self.log.lines[:_TIMED] if (at := _time_of(line)) is not None), None)
-        return self._ends - starts if starts is not None and self._ends is not None else timedelta(0)
+        return self._ends - self.begins if self.begins is not None and self._ends is not None else timedelta(0)
 
 
 def _time_of(line: str) -> datetime | None:

@@ -56,6 +56,10 @@ DOTNET = """fail: Shop.Orders.Worker[0]
          --- End of inner exception stack trace ---"""
 RUBY = """/app/x.rb:10:in `foo': bad (RuntimeError)
 \tfrom /app/x.rb:12:in `<main>'"""
+LUA = """lua5.4: /app/x.lua:4: attempt to compare nil with number
+stack traceback:
+\t/app/x.lua:13: in main chunk
+\t[C]: in ?"""
 POSTGRES = """2026-01-31 12:00:00.123 UTC [12] ERROR:  deadlock detected
 2026-01-31 12:00:00.123 UTC [12] DETAIL:  Process 1 waits for ShareLock
 2026-01-31 12:00:00.123 UTC [12] STATEMENT:  UPDATE a SET b = 1"""
@@ -76,9 +80,10 @@ def records(found: LogSummary, at_least: Level = Level.UNKNOWN) -> int:
         (NODE, ""),
         (DOTNET, ""),
         (RUBY, ""),
+        (LUA, ""),
         (POSTGRES, ""),
     ],
-    ids=["java", "python", "python without a log line", "go", "node", "dotnet", "ruby", "postgres"],
+    ids=["java", "python", "python without a log line", "go", "node", "dotnet", "ruby", "lua", "postgres"],
 )
 def test_a_stack_trace_is_one_record_with_its_innermost_cause(text: str, cause: str) -> None:
     lines = text.split("\n")
