@@ -6,7 +6,7 @@ import pytest
 
 from incident_agents.diagnosis.engine import diagnose
 from incident_commander.api.causes import Cause
-from tests.unit.diagnosis.builders import NOW, crash_looping, evidence, incident, log, running
+from tests.unit.diagnosis.builders import NOW, crash_looping, event, evidence, incident, log, running
 from tests.unit.diagnosis.builders import ended as ended_state
 from tests.unit.diagnosis.test_crashes import rolled_out
 
@@ -45,3 +45,18 @@ def test_who_was_killed_for_its_memory_will_be_again() -> None:
     web, objects = rolled_out(status)
     found = diagnose(evidence(web, *objects, logs=[log(objects[3], *COPIED)]), incident(), NOW)
     assert Cause.WORK_IN_PROGRESS not in {h.cause for h in found.hypotheses}
+
+
+def test_who_is_ended_by_his_liveness_probe_needs_more_time_and_not_patience() -> None:
+    web, objects = rolled_out(running(ready=False, restarts=1, age=30, lastState=ended_state(137, "Error", lived=60)))
+    sick, probe = objects[3], {"httpGet": {"path": "/", "port": 8080}}
+    sick["spec"]["containers"][0] |= {"livenessProbe": probe, "readinessProbe": probe}
+    refused = 'probe failed: Get "http://10.244.1.5:8080/": dial tcp 10.244.1.5:8080: connect: connection refused'
+    events = [
+        event(sick, "Unhealthy", f"Liveness {refused}"),
+        event(sick, "Unhealthy", f"Readiness {refused}"),
+        event(sick, "Killing", "Container web failed liveness probe, will be restarted"),
+    ]
+    logs = [log(sick, *COPIED), log(sick, *COPIED, previous=True)]
+    top = diagnose(evidence(web, *objects, *events, logs=logs), incident(), NOW).hypotheses[0]
+    assert (top.cause, "startupProbe" in top.facts["remedy"]) == (Cause.PROBE_MISCONFIGURED, True)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.case import Case, probe_kills
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
 from incident_agents.diagnosis.symptoms.progress import counting
 from incident_commander.api.causes import Cause
@@ -25,7 +25,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     """One finding for each workload, of the first container that does."""
     seen = set()
     for workload, pod in case.sick:
-        if pods.killed_for_memory(pod):
+        if pods.killed_for_memory(pod) or any(probe_kills(case, pod, one.name) for one in pods.containers(pod)):
             continue  # the same will end it again
         for container in pods.containers(pod):
             if workload.ref in seen or not container.running or container.ready or container.restarts >= _LOOPS:

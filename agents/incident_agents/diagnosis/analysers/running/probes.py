@@ -248,7 +248,8 @@ _EITHER = (
 
 def _unfinished(case: Case, failing: Failing, verdict: _Verdict) -> _Verdict:
     """Whether the probe asks the right thing, and too early; or finds out that it is not ready yet, as it should."""
-    if failing.probe == "readiness" and not verdict.problem and (work := busy(case, failing)):
+    patient = failing.probe == "readiness" and not probe_kills(case, failing.pod, failing.container.name)
+    if patient and not verdict.problem and (work := busy(case, failing)):
         words = f"{verdict.words}, for it is still at work: {work}"
         return replace(verdict, words=words, remedy=verdict.remedy or _LET_IT, at_work=True)
     ends = bool(failing.kills) or failing.event is None
