@@ -13,6 +13,7 @@ from incident_commander.api.statement import Diagnosis, Hypothesis
 from incident_commander.evidence.evidence import Evidence
 from tests.unit.diagnosis.builders import (
     NOW,
+    ago,
     deployment,
     evidence,
     incident,
@@ -125,3 +126,16 @@ def test_pods_that_no_label_tells_from_others_are_not_named() -> None:
     twin[1]["metadata"] = meta("loader-two-5d", owner=twin[0])
     twin[2]["metadata"] = meta("loader-two-5d-x", owner=twin[1], labels={"app": "loader", "tier": "load"})
     assert named(flood(more=tuple(twin))) == []
+
+
+@pytest.mark.parametrize(("status", "sure"), [(503, [76]), (200, [])])
+def test_without_series_the_log_names_who_came_right_before_the_errors_and_shuts_nobody_out(status, sure):
+    web = deployment()
+    rs = replica_set(web, "6d4b75cb6d")
+    flooded, loader = pod(rs, "abcde"), made("loader", "10.244.9.9")
+    loader[2]["metadata"]["creationTimestamp"] = ago(seconds=61)
+    line = '{{"time": "{}", "remote_addr": "{}", "request": "GET /", "status": {}}}'
+    lines = [line.format(ago(seconds=n), "10.244.9.10", 200) for n in range(300, 60, -10)]
+    lines += [line.format(ago(seconds=n // 4), "10.244.9.9", status) for n in range(240, 0, -1)]
+    found = evidence(web, rs, flooded, *loader, *made("shop", "10.244.9.10"), logs=[log(flooded, *lines)])
+    assert [one.confidence for one in named(diagnose(found, incident(), NOW))] == sure

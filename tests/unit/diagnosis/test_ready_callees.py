@@ -38,12 +38,8 @@ def not_ready(made):
 
 def released(*said, seconds=420):
     """orders got another image so long ago, and web is not ready for six minutes."""
-    made = shop()
-    owner, web = made.deployments["orders"], made.pods["web"]
-    before = template("orders", tier("orders", "registry.example.com/orders:1", 8080, DB_HOST="db", DB_PORT="3306"))
-    made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
-    made.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=seconds))
-    made.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=0, template=before))
+    made = with_release(seconds)
+    web = made.pods["web"]
     not_ready(made)
     made.logs = [log(web, *said * 5)] if said else []
     ready = {"pods_ready:orders": series("pods_ready", [1.0], pod="orders-5c9d8f7b66-abcde")}
@@ -147,3 +143,64 @@ def test_a_job_that_he_names_is_blamed():
     made.more += [job, pod(job, "x7k2p")]
     top = unchanged("ERROR the ledger is held by export-x7k2p", made=made).hypotheses[0]
     assert top.facts["remedy"].startswith("Let Job/export finish, or stop it")
+
+
+def requests(failing_for):
+    """A banner, one failure at the start, and a request each second, which fails for so many seconds now."""
+    status = (500 if n == 900 or n <= failing_for else 200 for n in range(900, 0, -1))
+    return ["web 7", *(f"{ago(seconds=900 - n)} POST /cart -> {code}" for n, code in enumerate(status))]
+
+
+def serving(made, failing_for=410):
+    """All pods are ready."""
+    made.logs = [log(made.pods["web"], *requests(failing_for))]
+    ready = {"pods_ready:orders": series("pods_ready", [1.0], pod="orders-5c9d8f7b66-abcde")}
+    found = diagnose(replace(made.evidence(), metrics=ready), incident(), NOW)
+    return [one for one in found.hypotheses if one.analyser == "ready_callees"]
+
+
+def with_release(seconds=420):
+    made = shop()
+    owner = made.deployments["orders"]
+    before = template("orders", tier("orders", "registry.example.com/orders:1", 8080, DB_HOST="db", DB_PORT="3306"))
+    made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
+    made.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=seconds))
+    made.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=0, template=before))
+    return made
+
+
+def with_edit(made, kind, *readers):
+    """Edited seven minutes ago; the first of the readers has started since."""
+    edit = {"manager": "kubectl-edit", "operation": "Update", "time": ago(minutes=7)}
+    made.more.append({"apiVersion": "v1", "kind": kind, "metadata": meta("keys", managedFields=[edit])})
+    source = {"secret": {"secretName": "keys"}} if kind == "Secret" else {"configMap": {"name": "keys"}}
+    for name in readers:
+        for spec in (made.pods[name]["spec"], made.deployments[name]["spec"]["template"]["spec"]):
+            spec["volumes"] = [{"name": "keys", **source}]
+    made.pods[readers[0]]["status"]["containerStatuses"] = [running(readers[0], age=415)]
+    return made
+
+
+def test_a_release_after_which_a_ready_caller_fails_is_named_and_left_to_people():
+    (found,) = serving(with_release())
+    assert (found.object.name, found.confidence, "servedRevision" in found.facts) == ("orders", BAR, False)
+    assert "kubectl rollout undo Deployment/orders" in found.facts["remedy"]
+
+
+@pytest.mark.parametrize("failing_for", [0, 600, 900], ids=["never", "before it", "always"])
+def test_it_is_not_named_for_failures_that_did_not_begin_with_it(failing_for):
+    assert serving(with_release(), failing_for) == []
+
+
+def test_a_secret_that_only_the_callee_got_anew_is_named():
+    (found,) = serving(with_edit(shop(), "Secret", "orders"))
+    assert "kubectl edit changed its Secret keys" in found.summary
+    assert serving(with_edit(shop(), "Secret", "orders", "web")) == []
+
+
+def test_the_only_change_among_those_who_fill_its_store_is_named():
+    made = shop()
+    made.pods["web"]["spec"]["containers"][0]["env"].append({"name": "DB_URL", "value": "mysql://db:3306/shop"})
+    made.add("feed", tier("feed", "registry.example.com/feed:1", 9000, DB_HOST="db", DB_PORT="3306"), 9000)
+    (found,) = serving(with_edit(made, "ConfigMap", "feed"))
+    assert found.object.name == "feed"

@@ -25,7 +25,7 @@ _ELSE = re.compile(r"\. |[,;] or ")
 """Where the first thing that is advised ends."""
 _ASIDE = re.compile(r"\([^()]*\)")
 _ACTED_ON = re.compile(
-    r"\b(?P<how>Create|Correct|Restart|Scale|Have|Give|in|into|to|of|at) "
+    r"\b(?P<how>Create|Correct|Restart|Scale|Slow|Have|Give|in|into|to|of|at) "
     r"(?P<kind>[A-Z]\w+)[ /](?:(?P<place>[a-z0-9-]+)/)?(?P<name>[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?)"
 )
 """How advice speaks of an object that it has changed, and not of one that it only mentions."""

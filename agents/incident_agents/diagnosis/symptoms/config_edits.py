@@ -1,4 +1,4 @@
-"""The ConfigMap that the pods of a workload read, and that somebody edited right before they got ill."""
+"""The ConfigMap or Secret that the pods of a workload read, and that somebody edited right before they got ill."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.authors import last_edit
+from incident_commander.evidence.authors import Edit, last_alteration, last_edit
 from incident_commander.evidence.mounts import read_by
 from incident_commander.evidence.revisions import releases
 from incident_commander.evidence.trim import applied_data
@@ -50,6 +50,22 @@ def edited(workload: Workload) -> ConfigEdit | None:
         and (not edit.at_start or any(_tried_after(pod, edit.at) for pod in workload.living))
     ]
     return max(found, key=lambda edit: edit.at, default=None)
+
+
+def rekeyed(workload: Workload) -> tuple[Object, Edit] | None:
+    """The Secret that was changed last, lately, and with which pods of it have started since."""
+    read = {
+        name for pod in workload.living for kind, name in read_by(fields.mapping(pod, "spec")) if kind == kinds.SECRET
+    }
+    found = [
+        (secret, edit)
+        for name in sorted(read)
+        if (secret := workload.evidence.find(kinds.SECRET, workload.namespace, name)) is not None
+        and (edit := last_alteration(secret)) is not None
+        and (workload.symptom_at or workload.now) - edit.at <= RECENT_ROLLOUT
+        and any(_tried_after(pod, edit.at) for pod in workload.living)
+    ]
+    return max(found, key=lambda one: one[1].at, default=None)
 
 
 def needs_start(workload: Workload, edit: ConfigEdit) -> bool:

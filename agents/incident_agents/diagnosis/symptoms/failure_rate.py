@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from itertools import pairwise
 
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.symptoms.alerts import fires, unfounded
@@ -37,7 +38,7 @@ class Failing:
     hourly: float
     said: tuple[Citation, ...]
     began: datetime | None
-    """When that was said first."""
+    """Since when that is said without a long pause: a few failures at the start, or last week, are another matter."""
     heard: datetime | None
     """When the log that says it begins."""
 
@@ -77,7 +78,16 @@ def failing(case: Case, workload: Workload) -> Failing | None:
     if latest < _UNTIL_NOW and not _just_now(most, heard):
         return None
     cited = tuple(citing.of_log(listened.log, remark.line) for remark, listened in said[:2])
-    return Failing(failed / total, hourly, cited, heard.told_at(most.places[0]), heard.told_at(0))
+    return Failing(failed / total, hourly, cited, _onset(most, heard), heard.begins)
+
+
+def _onset(remark: Remark, listened: Listened) -> datetime | None:
+    times = [at for place in remark.places if (at := listened.told_at(place)) is not None]
+    pauses = [later - earlier for earlier, later in pairwise(times)]
+    if not pauses:
+        return next(iter(times), None)
+    long = max(2 * _PAUSE, _OFTEN * sorted(pauses)[len(pauses) // 2])
+    return next((at for at, pause in zip(times[:0:-1], reversed(pauses), strict=True) if pause > long), times[0])
 
 
 def _just_now(remark: Remark, listened: Listened) -> bool:

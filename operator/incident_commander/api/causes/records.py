@@ -470,7 +470,7 @@ class Cause(enum.StrEnum):
     )
     CONFIGURATION_CHANGED = Record(
         "ConfigurationChanged",
-        "Its pods or their requests fail since somebody edited a ConfigMap that they read.",
+        "Its pods or their requests fail since somebody edited a ConfigMap or a Secret that they read.",
         object="top controller",
         facts="changedBy changedKeys remedy",
         explains=f"{_ENDS} BadCommand MemoryLimitTooLow",

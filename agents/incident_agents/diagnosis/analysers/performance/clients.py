@@ -6,11 +6,14 @@ import ipaddress
 import re
 from collections import Counter
 from collections.abc import Iterator
+from typing import NamedTuple
 
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.metrics.movements import Movement, movements
+from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.symptoms.last_change import SOON
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -33,15 +36,31 @@ _FIELD = re.compile(r'"(?:remote_addr|remote_ip|client_ip|clientIp|client|peer)"
 """The same in a line of JSON. Forwarded headers are not read: a client may write into them what it likes."""
 
 
+class _Rise(NamedTuple):
+    """Requests a second."""
+
+    before: float
+    after: float
+    times: float
+    cited: tuple[Citation, ...] = ()
+    """The series; none where only the log was counted, which is too little to shut anybody out."""
+
+
 def analyse(case: Case) -> Iterator[Finding]:
     """Where requests rose, and only where the log leaves no doubt who sends them."""
-    for movement in movements(case):
-        workload = case.by_ref.get(movement.subject) if movement.measure is Measure.REQUESTS else None
+    measured = [one for one in movements(case) if one.measure is Measure.REQUESTS]
+    for movement in measured:
+        workload = case.by_ref.get(movement.subject)
         if workload is not None and movement.before is not None and movement.rose >= _SURGE:
-            yield from _flooded(case, workload, movement)
+            yield from _flooded(
+                case, workload, _Rise(movement.before, movement.after, movement.rose, (movement.citation,))
+            )
+    for workload in case.workloads:
+        if all(one.subject != workload.ref for one in measured) and failing(case, workload) is not None:
+            yield from _flooded(case, workload, None)
 
 
-def _flooded(case: Case, workload: Workload, movement: Movement) -> Iterator[Finding]:
+def _flooded(case: Case, workload: Workload, rise: _Rise | None) -> Iterator[Finding]:
     counts, lines = _requests(case, workload)
     total = sum(counts.values())
     if total < _LEAST_REQUESTS:
@@ -55,7 +74,8 @@ def _flooded(case: Case, workload: Workload, movement: Movement) -> Iterator[Fin
     if client is None or client is workload or len(by_client) < 2 or most / total < _SHARE:
         return
     label = _label(case, client)
-    if not label or _serves(case, client):
+    rise = rise or _counted(case, workload, client)
+    if not label or rise is None or _serves(case, client):
         return
     share = f"{100 * most / total:.0f}"
     named = [cited for address, found in lines.items() if _senders(case).get(address) is client for cited in found]
@@ -63,19 +83,35 @@ def _flooded(case: Case, workload: Workload, movement: Movement) -> Iterator[Fin
         Cause.TRAFFIC_SURGE,
         workload,
         list(workload.ready[:1]),
-        confidence=92,
+        confidence=92 if rise.cited else 76,
         summary=f"{client.ref} floods {workload.ref}: {share} % of {total} logged requests, {len(by_client)} clients;"
-        f" requests are {movement.rose:.1f} times what they were",
-        evidence=[movement.citation, *named[:3]],
+        f" requests are {rise.times:.1f} times what they were",
+        evidence=[*rise.cited, *named[:3]],
         facts={
-            "rate": f"{movement.after:.3g}",
-            "baseline": f"{movement.before:.3g}",
+            "rate": f"{rise.after:.3g}",
+            "baseline": f"{rise.before:.3g}",
             "client": client.ref,
             "clientNamespace": client.namespace,
             "clientLabel": label,
         },
         depends_on=[client],
     )
+
+
+def _counted(case: Case, workload: Workload, client: Workload) -> _Rise | None:
+    """By the lines of its longest log, before and after the client came, where the failures began only then."""
+    came = min((at for pod in client.living if (at := fields.created(pod)) is not None), default=None)
+    fails = failing(case, workload)
+    if came is None or fails is None or not fails.began_after(came, SOON):
+        return None
+    listened = max(case.listen_to(workload), key=lambda one: len(one.log.lines))
+    times = [at for place in range(len(listened.log.lines)) if (at := listened.told_at(place)) is not None]
+    if not times or not times[0] < came < times[-1]:
+        return None
+    earlier = sum(at < came for at in times)
+    before = earlier / (came - times[0]).total_seconds()
+    after = (len(times) - earlier) / (times[-1] - came).total_seconds()
+    return _Rise(before, after, after / before) if after >= _SURGE * before else None
 
 
 def _requests(case: Case, workload: Workload) -> tuple[Counter[str], dict[str, list[Citation]]]:

@@ -1,4 +1,4 @@
-"""Callers stop being ready, and whom they call stays ready: he was released or configured anew, or may be wedged."""
+"""Callers fail or stop being ready, and whom they call stays ready: he was changed right before, or may be wedged."""
 
 from __future__ import annotations
 
@@ -8,7 +8,9 @@ from dataclasses import replace
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.symptoms.callees import ChangedCallee, changed_callees, unchanged_callees
+from incident_agents.diagnosis.symptoms.failure_rate import failing
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import below, calls
@@ -57,27 +59,57 @@ def _only_callee(case: Case, caller: Workload) -> Iterator[Finding]:
 
 
 def _of_changes(case: Case) -> Iterator[Finding]:
+    """While the caller is ready too, it is the last resort: whatever else is found tells more than the time does."""
     for found in changed_callees(case):
-        caller, callee, at, edit = found
+        caller, callee, change = found
+        serves = not case.sick_of(caller)
+        released = change.edit is None and change.secret is None
+        if serves and released and failing(case, callee) is not None:
+            continue  # his own failures tell more: regressions.py
         said = next(_said(case, found), None)
-        if edit is None:
-            what = f"its newest revision came ({_changed(callee)})"
-            cited = citing.of_object(callee.revisions[0].source, "metadata.creationTimestamp")
-        else:
-            what = f"{tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}"
-            cited = citing.of_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")
+        what, cited, facts = _told(found)
+        called = callee.ref in below(calls(case), caller.ref)
+        who = f"its caller {caller.short}" if called else f"{caller.short}, whose store it may feed,"
         finding = of_workload(
-            Cause.CRASH_AFTER_ROLLOUT if edit is None else Cause.CONFIGURATION_CHANGED,
+            Cause.CRASH_AFTER_ROLLOUT if released else Cause.CONFIGURATION_CHANGED,
             callee,
-            confidence=_NAMED if said else _COINCIDES if case.evidence.logs else _UNHEARD,
-            summary=f"{callee.ref} is ready, but its caller {caller.short} fails since {what} at {at:%H:%M:%S} UTC"
-            + (f": {gist(said.value, 200)}" if said else ""),
+            confidence=BAR if serves else _NAMED if said else _COINCIDES if case.evidence.logs else _UNHEARD,
+            summary=f"{callee.ref} is ready, but {who} fails since {what} at "
+            f"{change.at:%H:%M:%S} UTC" + (f": {gist(said.value, 200)}" if said else ""),
             evidence=[said, cited] if said else [cited],
-            facts={"avoid": f"a restart of {caller.name}: it would get the same answers"}
-            | ({"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)} if edit is not None else {}),
-            about=[caller, *case.sick_of(caller)] if said else [],
+            facts={"avoid": f"a restart of {caller.name}: it would get the same answers"} | facts,
+            about=[caller, *case.sick_of(caller)] if said and not serves else [],
         )
-        yield replace(finding, coincides=said is None)
+        if serves and released:
+            finding = _for_people(finding, callee)
+        yield replace(finding, coincides=serves or said is None)
+
+
+def _told(found: ChangedCallee) -> tuple[str, Citation, dict[str, str]]:
+    """What was changed, where that stands, and the facts of it."""
+    caller, callee, (_, edit, secret) = found
+    if edit is not None:
+        cited = citing.of_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")
+        facts = {"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)}
+        return f"{tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}", cited, facts
+    if secret is not None:
+        name, by = fields.name(secret[0]), tool(secret[1].by)
+        remedy = (
+            f"Give {caller.short} the key or certificate that fits the new Secret {name}, and restart it. Or restore "
+            f"that Secret, unless it had leaked, and restart {callee.name}."
+        )
+        cited = citing.of_object(secret[0], secret[1].path)
+        return f"{by} changed its Secret {name}", cited, {"changedBy": by, "remedy": remedy}
+    cited = citing.of_object(callee.revisions[0].source, "metadata.creationTimestamp")
+    return f"its newest revision came ({_changed(callee)})", cited, {}
+
+
+def _for_people(finding: Finding, callee: Workload) -> Finding:
+    """While all pods are ready, the time alone is no reason for a machine to roll back."""
+    undo = f"kubectl rollout undo {callee.short} -n {callee.namespace}"
+    remedy = f"See how {callee.name} answers since its release; if it is slow or wrong, roll it back: {undo}"
+    facts = {name: value for name, value in finding.facts.items() if name != "servedRevision"}
+    return replace(finding, facts={"remedy": remedy} | facts)
 
 
 def _changed(workload: Workload) -> str:
@@ -88,14 +120,15 @@ def _changed(workload: Workload) -> str:
 
 
 def _said(case: Case, found: ChangedCallee) -> Iterator[Citation]:
-    """Complaints of the caller that name the way to the callee; else those of the callee."""
+    """Complaints of the caller that name the way to the callee; else, where it is not ready, those of the callee."""
     way = {found.callee.name}
     for service in known_services(case, found.caller).values():
         behind = behind_service(case, service)
         if behind is not None and found.callee.ref in {behind.ref, *below(calls(case), behind.ref)}:
             way.add(fields.name(service))
     named = re.compile(rf"(?<![a-z0-9-])(?:{'|'.join(map(re.escape, sorted(way)))})(?![a-z0-9-])", re.IGNORECASE)
-    for pod in case.sick_of(found.caller):
+    sick = case.sick_of(found.caller)
+    for pod in sick or found.caller.ready:
         yield from (cited for cited in quote(case, pod, at_least=COMPLAINT) if named.search(cited.value))
-    for pod in found.callee.ready:
+    for pod in found.callee.ready if sick else ():
         yield from quote(case, pod, at_least=COMPLAINT)

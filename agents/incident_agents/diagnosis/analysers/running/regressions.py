@@ -224,7 +224,9 @@ def _finding(case: Case, workload: Workload, rise: _Rise, below: frozenset[str])
     )
     left = {name: value for name, value in finding.facts.items() if rise.way_back or name != "servedRevision"}
     if rise.way_back and rise.confidence >= _MEASURED and what and "servedRevision" not in left:
-        left["remedy"] = f"Take back what its newest revision changed: {what}."[:LONGEST]
+        undo = f"kubectl rollout undo {workload.short} -n {workload.namespace}"
+        back = f"Take back what its newest revision changed: {what}."[:LONGEST]
+        left["remedy"] = back if workload.maker is not None else f"{back[:120]} Or roll it back: {undo}"
     elif "servedRevision" not in left:  # no container has ended, so none has last words
         compared = f"what its newest revision changed ({what})" if what else "its newest revision"
         log = f"kubectl logs -n {workload.namespace} {fields.name(pod)} -c {container}"
