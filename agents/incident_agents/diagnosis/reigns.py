@@ -35,7 +35,7 @@ def _lasted(points: Sequence[tuple[float, float]]) -> bool:
     """Whether no pod was unready for long enough, without a gap."""
     began = before = None
     for at, count in points:
-        if count or before is None or at - before > _GAP:
+        if count or began is None or before is None or at - before > _GAP:
             began = None if count else at
         before = at
         if began is not None and at - began >= queries.SERVED_SECONDS:

@@ -31,12 +31,20 @@ CALM = [(ago, 0.0) for ago in range(12, 0, -1)]
     ("unready", "served"),
     [
         (CALM, True),
+        ([(13, 1.0), *CALM], True),
         ([(ago, 1.0) for ago, _ in CALM], False),
         ([(ago, float(ago == 7)) for ago, _ in CALM], False),
         ([one for one in CALM if one[0] not in (6, 7, 8)], False),
         ([(ago - 11, count) for ago, count in CALM], False),
     ],
-    ids=["all were ready", "one never was", "one was not meanwhile", "nobody measured for a while", "only since"],
+    ids=[
+        "all were ready",
+        "once they had started",
+        "one never was",
+        "one was not meanwhile",
+        "nobody measured for a while",
+        "only since",
+    ],
 )
 def test_it_takes_minutes_without_an_unready_pod(unready: list[tuple[float, float]], served: bool) -> None:
     assert well(*unready) is served
