@@ -119,3 +119,27 @@ def test_a_note_of_its_authors_is_heeded():
     web, objects = released()
     web["metadata"]["annotations"]["kubernetes.io/change-cause"] = "1.5.0: amounts in cents, do not roll back"
     assert facts(web, objects)["migrated"] == "1.5.0: amounts in cents, do not roll back"
+
+
+@pytest.mark.parametrize(
+    ("cause", "migrated"),
+    [("1.5.0 with the migration of prices", True), ("1.5.0, no migrations", False), ("1.5.0 without migration", False)],
+)
+def test_a_release_that_is_said_to_bring_one_is_taken_to_have_run_it(cause, migrated):
+    web, objects = released()
+    web["metadata"]["annotations"]["kubernetes.io/change-cause"] = cause
+    assert ("migrated" in facts(web, objects)) is migrated
+
+
+@pytest.mark.parametrize(
+    "said",
+    [
+        'migration 0008 ("cents") is applied',
+        "the conversion of prices has no way back",
+        "older versions cannot read these files",
+        "LOG:  statement: ALTER TABLE prices RENAME COLUMN euros TO cents",
+    ],
+)
+def test_other_words_for_it_count_as_well(said):
+    web, objects = released()
+    assert "migrated" in facts(web, objects, [log(objects[3], said, previous=True)])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -27,6 +28,7 @@ from incident_commander.ports import Object
 
 _DONE = Phrases((*phrases("Migrated"), *phrases("NoWayBack")))
 _BEGUN, _NOT_DONE = phrases("MigrationBegun"), phrases("NotMigrated")
+_SPOKEN_OF = re.compile(r"(?<!without )\b(?:migrations?|schema changes?)\b", re.IGNORECASE)
 _BEFORE = timedelta(minutes=30)
 """So long before a release its migration may have run."""
 _FORWARD = "Mend what the newest revision fails on, and go on with it."
@@ -66,8 +68,10 @@ def _by_pods(case: Case, workload: Workload) -> Iterator[Citation]:
 
 
 def _by_notes(workload: Workload) -> Iterator[Citation]:
+    """Why it was released (``kubernetes.io/change-cause``) need only speak of one."""
     for place, key, note in notes(workload.object):
-        if _DONE.search(note):
+        announced = key.endswith("/change-cause") and _SPOKEN_OF.search(note) and not _NOT_DONE.search(note)
+        if announced or _DONE.search(note):
             yield citing.of_entry(workload.object, key, note, place)
 
 
