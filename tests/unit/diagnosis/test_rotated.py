@@ -94,3 +94,14 @@ def test_a_secret_that_the_store_has_read_anew_is_taken_as_changed(store_reads, 
     made.logs = [log(made.pods["orders"], *[REFUSED] * 5, container="orders")]
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts.get("changedSinceStart")) == (Cause.DATABASE_CREDENTIALS_INVALID, changed)
+
+
+def test_so_it_is_where_neither_the_line_nor_the_image_tells_which_store_refuses():
+    made = shop("registry.example.com/broker:3", 7000)
+    for name, status in (("orders", running("orders", ready=False, age=3000)), ("db", running("db", age=100))):
+        made.pods[name]["spec"]["containers"][0]["envFrom"] = [{"secretRef": {"name": "login"}}]
+        made.pods[name]["status"]["containerStatuses"] = [status]
+    made.pods["orders"]["status"]["conditions"][1]["status"] = "False"
+    said = "ERROR (403) ACCESS_REFUSED - Login was refused using authentication mechanism PLAIN"
+    made.logs = [log(made.pods["orders"], *[said] * 5, container="orders")]
+    assert made.diagnose().hypotheses[0].facts["changedSinceStart"] == "Secret/login"

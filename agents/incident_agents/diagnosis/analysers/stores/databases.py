@@ -300,7 +300,9 @@ def _finding(case: Case, heard: _Heard, service: Object | None, store: Workload 
     said = _OWN_POOL.format(name) if alone else f"{name} {_SAY[heard.cause]}"
     changed = rotated(case, workload, [citation.ref for citation, _ in heard.said]) if refused else None
     tail = f"; {changed.name} was changed after it had started, and is read at the start alone" if changed else ""
-    anew = read_anew(case, workload, store) if refused and sick and changed is None and store is not None else None
+    stores = [store] if store is not None else [case.by_ref[ref] for ref in sorted(calls(case)[workload.ref])]
+    read = (read_anew(case, workload, one) for one in stores if refused and sick and changed is None)
+    anew = next(filter(None, read), None)
     if anew is not None:
         changed, tail = anew, f"; {anew.name} was probably changed: it has read that at its start, and {name} since"
     evidence += changed.evidence if changed is not None else ()
@@ -320,7 +322,7 @@ def _finding(case: Case, heard: _Heard, service: Object | None, store: Workload 
         heard.cause,
         acted_on,
         sick if acted_on is workload else [],
-        confidence=min(confidence + (4 if changed else 0), 94),
+        confidence=min(confidence + (6 if changed else 0), 94),
         summary=f"{said} {callers}: {message_of(heard.said[-1][1])}{tail}",
         evidence=evidence,
         facts={"dependency": name, "user" if refused else "dependent": heard.user if refused else dependent}
@@ -336,7 +338,7 @@ def _finding(case: Case, heard: _Heard, service: Object | None, store: Workload 
 
 
 def _unnamed(kind: str) -> str:
-    return "its database" if kind == POOL else f"a {kind} store"
+    return "its database" if kind == POOL else f"the {kind} store"
 
 
 def _advice(heard: _Heard) -> dict[str, str]:
