@@ -119,7 +119,9 @@ def _lower_rivals(ranked: list[Finding], below: Sequence[frozenset[int]]) -> Non
             other, less = ranked[m], best.confidence - ranked[m].confidence
             if n in below[m] or m in below[n] or (best.cause, best.object) == (other.cause, other.object):
                 continue
-            if best.cause.record.inferred and other.cause.record.inferred:
+            if other.coincides and not best.coincides and other.confidence <= BAR:
+                _lower(ranked, m, 100 - best.confidence, n, "has more for it than the time")
+            elif best.cause.record.inferred and other.cause.record.inferred:
                 if less >= EQUAL:
                     _lower(ranked, m, 100 - best.confidence, n, "is another place, and explains as much")
                 else:

@@ -132,17 +132,18 @@ def test_other_errors_of_his_are_quoted_and_nobody_is_restarted():
     assert "orders says: the ledger of today is closed" in diagnosis.hypotheses[0].summary
 
 
-def test_a_job_that_he_names_is_blamed():
+@pytest.mark.parametrize("name", ["day-export-x7k2p", "day-export"])
+def test_a_job_that_he_names_is_blamed(name):
     made = shop()
     job = {
         "apiVersion": "batch/v1",
         "kind": "Job",
-        "metadata": meta("export"),
+        "metadata": meta("day-export"),
         "spec": {"template": template("export")},
     }
     made.more += [job, pod(job, "x7k2p")]
-    top = unchanged("ERROR the ledger is held by export-x7k2p", made=made).hypotheses[0]
-    assert top.facts["remedy"].startswith("Let Job/export finish, or stop it")
+    top = unchanged(f"ERROR the ledger is held by {name}", made=made).hypotheses[0]
+    assert top.facts["remedy"].startswith("Let Job/day-export finish, or stop it")
 
 
 def requests(failing_for):
@@ -204,3 +205,26 @@ def test_the_only_change_among_those_who_fill_its_store_is_named():
     made.add("feed", tier("feed", "registry.example.com/feed:1", 9000, DB_HOST="db", DB_PORT="3306"), 9000)
     (found,) = serving(with_edit(made, "ConfigMap", "feed"))
     assert found.object.name == "feed"
+
+
+def test_it_steps_back_for_any_cause_that_has_more_for_it_than_the_time():
+    made = with_release()
+    made.services["db"]["spec"]["selector"] = {"app": "nobody"}
+    made.without_endpoints("db")
+    (found,) = serving(made)
+    assert found.confidence < BAR
+
+
+def test_who_fails_since_a_restart_with_an_edited_config_map_is_not_said_to_be_released():
+    made = with_edit(shop(), "ConfigMap", "orders")
+    owner = made.deployments["orders"]
+    made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
+    made.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=416))
+    made.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=0))
+    made.logs = [
+        log(made.pods["web"], *requests(410)),
+        log(made.pods["orders"], *requests(410)[-410:], container="orders"),
+    ]
+    top = made.diagnose().hypotheses[0]
+    assert (top.cause, top.facts["changedConfigMap"]) == (Cause.CONFIGURATION_CHANGED, "keys")
+    assert "was restarted with ConfigMap keys" in top.summary

@@ -260,13 +260,14 @@ def test_a_pause_between_requests_does_not_end_the_failures_of_a_young_pod(pause
 )
 def test_who_cannot_read_its_messages_since_a_neighbours_release_points_to_that(words, first, blamed):
     top = with_release(web=[at(20, "INFO up"), *failures(words, first)])
-    assert ((top.cause, top.object and top.object.name) == (Cause.CRASH_AFTER_ROLLOUT, "orders")) is blamed, top
+    named = (top.cause, top.object and top.object.name) == (Cause.CRASH_AFTER_ROLLOUT, "orders")
+    assert (named and top.confidence > BAR) is blamed, top
 
 
-@pytest.mark.parametrize(("refused", "cause"), [(4.6, Cause.DATABASE_CREDENTIALS_INVALID), (15, Cause.UNKNOWN)])
-def test_a_login_that_was_refused_once_explains_the_failures_that_follow(refused, cause):
+@pytest.mark.parametrize(("refused", "explains"), [(4.6, True), (15, False)])
+def test_a_login_that_was_refused_once_explains_the_failures_that_follow(refused, explains):
     lines = [at(20, "INFO up"), at(refused, "ERROR nats: Authorization Violation"), *failures("ERROR cannot publish")]
-    assert with_release(web=lines).cause is cause
+    assert (with_release(web=lines).cause is Cause.DATABASE_CREDENTIALS_INVALID) is explains
 
 
 def test_a_changed_security_context_is_called_by_its_name():

@@ -21,6 +21,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.authors import tool
 from incident_commander.evidence.logs.gist import gist
+from incident_commander.evidence.storage import has_claims
 
 QUESTION = Question(
     topic="changes before the trouble",
@@ -107,7 +108,9 @@ def _told(found: ChangedCallee) -> tuple[str, Citation, dict[str, str]]:
 def _for_people(finding: Finding, callee: Workload) -> Finding:
     """While all pods are ready, the time alone is no reason for a machine to roll back."""
     undo = f"kubectl rollout undo {callee.short} -n {callee.namespace}"
-    remedy = f"See how {callee.name} answers since its release; if it is slow or wrong, roll it back: {undo}"
+    remedy = f"See how {callee.name} answers since its release"
+    if callee.kind == "Deployment" and not has_claims(callee.object):
+        remedy += f"; if it is slow or wrong, roll it back: {undo}"
     facts = {name: value for name, value in finding.facts.items() if name != "servedRevision"}
     return replace(finding, facts={"remedy": remedy} | facts)
 

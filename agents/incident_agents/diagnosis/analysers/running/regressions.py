@@ -15,6 +15,7 @@ from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.movements import Movement, failing_shares, movements
 from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.symptoms.alerts import alerted
+from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, edited
 from incident_agents.diagnosis.symptoms.failure_rate import failing
 from incident_agents.diagnosis.symptoms.last_change import followed_by_alert
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
@@ -27,11 +28,12 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
+from incident_commander.evidence.authors import tool
 from incident_commander.evidence.logs.times import time_in
 
 QUESTION = Question(
     topic="errors",
-    causes={Cause.CRASH_AFTER_ROLLOUT},
+    causes={Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED},
     needs=Needs(measures=(Measure.ERRORS,)),
 )
 
@@ -49,6 +51,8 @@ _SLOWER, _MILLISECONDS = 1.8, 20.0
 _APART = 90.0
 """Seconds: pods need some to start, and rates some to follow."""
 _COINCIDES = 80
+_UNCHANGED = 12
+"""Less sure where its containers are as before."""
 _NOTICED = 48
 """Why it is slower: nobody rolls back for some milliseconds."""
 
@@ -84,7 +88,9 @@ def analyse(case: Case) -> Iterator[Finding]:
             shares = ratios.get(workload.ref, [])
             fails = _measured(case, shares, since) or _alerted(case, workload, since) or _said(case, workload, since)
             fails = fails or _late(case, workload, since)
-        if fails is not None:
+        if fails is not None and (edit := edited(workload)) is not None:
+            yield _of_edit(workload, edit, fails)
+        elif fails is not None:
             yield _finding(case, workload, fails, calls(case).get(workload.ref, frozenset()) & failing)
         elif slower := _slower(workload, own):
             below = calls(case).get(workload.ref, frozenset())
@@ -192,6 +198,20 @@ def _went_back(case: Case, workload: Workload) -> bool:
     return newest.again and (newest.since is None or followed_by_alert(case, workload, newest.since) is None)
 
 
+def _of_edit(workload: Workload, edit: ConfigEdit, rise: _Rise) -> Finding:
+    """The newest revision is only the restart by which its pods got an edited ConfigMap."""
+    return of_workload(
+        Cause.CONFIGURATION_CHANGED,
+        workload,
+        list(workload.ready),
+        confidence=rise.confidence - _UNCHANGED,
+        summary=f"since {workload.ref} was restarted with ConfigMap {fields.name(edit.config_map)} as "
+        f"{tool(edit.by)} changed it, {rise.words}",
+        evidence=[*rise.cited, citing.of_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")],
+        facts={"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)},
+    )
+
+
 def _finding(case: Case, workload: Workload, rise: _Rise, below: frozenset[str]) -> Finding:
     """``below``: whom it calls, and fails too. Their errors are passed on, whatever was rolled out."""
     newest = workload.revisions[0]
@@ -211,7 +231,9 @@ def _finding(case: Case, workload: Workload, rise: _Rise, below: frozenset[str])
         workload,
         list(workload.ready),
         container,
-        confidence=_PASSED_ON if below or _went_back(case, workload) else rise.confidence + (4 if changed else -12),
+        confidence=_PASSED_ON
+        if below or _went_back(case, workload)
+        else rise.confidence + (4 if changed else -_UNCHANGED),
         summary=f"since the newest revision of {workload.ref}, which changed {what or 'nothing in its containers'}, "
         f"{rise.words}{tail}",
         evidence=[
