@@ -23,7 +23,7 @@ _LONGEST = 600
 _IN_FILE = re.compile(
     rf"(?:://(?:[^@\s/\"']{{1,256}}@)?(?P<url>{_HOST})"
     rf"|(?<![\w.@/-])(?P<port>{_HOST}):[0-9]{{2,5}}(?![\w.])"
-    rf"|(?i:host(?:name)?|addr(?:ess)?|endpoint|servers?|brokers?)[\"']?[ \t]{{0,8}}[:=][ \t]{{0,8}}[\"']?"
+    rf"|(?i:host(?:name)?|addr(?:ess)?|endpoint|servers?|brokers?)[\"']?[ \t]{{0,8}}(?:=>|[:=])[ \t]{{0,8}}[\"']?"
     rf"(?P<key>{_HOST})(?![\w:/]))"
 )
 _FORWARD = re.compile(r"^[ \t]*forward[ \t]+(?P<zone>\S{1,253})[ \t]+(?P<to>[\w.:/ \t-]{1,600})", re.MULTILINE)

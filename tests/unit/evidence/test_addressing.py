@@ -42,6 +42,7 @@ def test_of_a_file_the_services_are_kept_that_it_names_as_hosts() -> None:
     assert servers(TOML, services) == ["cache.data.svc.cluster.local", "db", "kafka"]
     assert servers("orders ship at 10:30 to db, said ann", services) == []
     assert servers('{"spring": {"data": {"mongodb": {"host": "db"}}}}', services) == ["db"]
+    assert servers('proxy.server = ("" => (("host" => "orders", "port" => 8080)))', services) == ["orders"]
 
 
 def test_of_a_file_each_address_is_kept_under_its_key_and_nothing_else() -> None:

@@ -20,6 +20,8 @@ _FORMS = tuple(
         rf"(?P<D>\d{{1,2}})[-/ ](?P<B>[A-Z][a-z]{{2}})[-/ ](?P<Y>\d{{4}})[: ]{_CLOCK}{_ZONE}",
     )
 )
+_CTIME = re.compile(rf"(?P<B>[A-Z][a-z]{{2}}) {{1,2}}(?P<D>\d{{1,2}}) {_CLOCK}{_ZONE} (?P<Y>20\d{{2}})\b")
+"""Of C's asctime, of date, and of Apache's error log."""
 _EPOCH = re.compile(r'"?(?:ts|time|timestamp|@timestamp|t)"?[=:]\s?"?(?P<e>\d{10}(?:\d{3}|\d{6}|\d{9})?(?:\.\d+)?)\b')
 _SEARCHED = 600
 
@@ -44,7 +46,7 @@ def names_zone(line: bytes) -> bool:
 def _stamp(line: bytes) -> re.Match[str] | None:
     text = line[:_SEARCHED].decode("ascii", "replace")
     found = [match for form in _FORMS if (match := form.search(text)) is not None]
-    return min(found, key=lambda match: match.start()) if found else _EPOCH.search(text)
+    return min(found, key=lambda match: match.start()) if found else _EPOCH.search(text) or _CTIME.search(text)
 
 
 def of_epoch(number: float) -> datetime | None:

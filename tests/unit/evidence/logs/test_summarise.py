@@ -150,6 +150,8 @@ def test_levels_are_read_as_libraries_write_them(line: str, level: Level) -> Non
         ("1:M 31 Jan 2026 12:00:00.000 # x", datetime(2026, 1, 31, 12, tzinfo=UTC)),
         ('{"ts":1769860800.0,"msg":"x"}', datetime(2026, 1, 31, 12, tzinfo=UTC)),
         ('{"time":1769860800000,"msg":"x"}', datetime(2026, 1, 31, 12, tzinfo=UTC)),
+        ("[Sat Jan 31 12:00:00.500000 2026] [error] x", datetime(2026, 1, 31, 12, 0, 0, 500_000, UTC)),
+        ("Sat Jan  3 12:00:00 UTC 2026 x", datetime(2026, 1, 3, 12, tzinfo=UTC)),
         ("2026-02-31T12:00:00Z no such day", None),
         ("Jan 31 12:00:00 no year", None),
     ],
