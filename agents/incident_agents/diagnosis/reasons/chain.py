@@ -16,6 +16,7 @@ from incident_agents.diagnosis.reasons.last_words import last_words
 from incident_agents.diagnosis.reasons.meanings import with_meaning
 from incident_agents.diagnosis.reasons.neighbours import filler
 from incident_agents.diagnosis.reasons.own_words import own_words
+from incident_agents.diagnosis.reasons.poison_messages import poison_message
 from incident_agents.diagnosis.reasons.reason import Reason
 from incident_agents.diagnosis.reasons.settings import complained_of
 from incident_agents.diagnosis.reasons.units import slip
@@ -72,7 +73,7 @@ def _known(finding: Finding, effects: Sequence[Finding]) -> str:
         return ""
     said = {one.value for one in finding.evidence if one.kind is CitationKind.LOG}
     heard = (one for one in effects if finding.key in one.explained_by and said & {c.value for c in one.evidence})
-    return next((one.facts["remedy"] for one in heard if one.facts.get("remedy")), "")
+    return next((one.facts["remedy"] for one in heard if one.facts.get("remedy") and one.analyser != "regressions"), "")
 
 
 def _naming(finding: Finding, effects: Sequence[Finding]) -> Finding | None:
@@ -98,6 +99,7 @@ def _reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> Iterato
         or added(case, finding)
         or last_words(finding, others)
         or complained_of(case, finding)
+        or poison_message(case, finding)
         or filler(case, finding)
         or own_words(case, finding)
         or callee_words(case, finding)
