@@ -46,7 +46,7 @@ def changed_callees(case: Case) -> Iterator[ChangedCallee]:
     for caller in case.workloads if changes else ():
         own = changes.get(caller.ref)
         changed = below(calls(case), caller.ref).intersection(changes)
-        if not changed and not case.sick_of(caller) and len(feeding := _feeders(case, caller) & changes.keys()) == 1:
+        if not changed and not case.sick_of(caller) and len(feeding := feeders(case, caller) & changes.keys()) == 1:
             changed = frozenset(feeding)
         for callee in _ready(case, changed):
             change = changes[callee.ref]
@@ -58,7 +58,7 @@ def changed_callees(case: Case) -> Iterator[ChangedCallee]:
                 yield ChangedCallee(caller, callee, change)
 
 
-def _feeders(case: Case, reader: Workload) -> set[str]:
+def feeders(case: Case, reader: Workload) -> set[str]:
     """The others who use its stores and may fill them, and whom they call for that."""
     known = calls(case)
     stores = {ref for ref in known[reader.ref] if kind_of(case.by_ref[ref])}

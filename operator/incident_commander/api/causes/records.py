@@ -899,6 +899,8 @@ class Cause(enum.StrEnum):
         explains=_OF_STORES,
         next_steps=(
             "Correct the password of ${facts.user}, in ${facts.dependency} or where ${object.name} has it from.",
+            "Correct the password, in ${facts.dependency} or in the Secret that ${object.name} reads: one of them was "
+            "changed without the other.",
         ),
         brought_by="command args env config",
         advice=_DATABASE,

@@ -6,20 +6,26 @@ import ipaddress
 import re
 from collections import Counter
 from collections.abc import Iterator
+from dataclasses import replace
 from typing import NamedTuple
 
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import movements
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.symptoms.failure_rate import failing, first_failing
 from incident_agents.diagnosis.symptoms.last_change import SOON
+from incident_agents.diagnosis.symptoms.scalings import growth
+from incident_agents.diagnosis.topology.calls import above, calls
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.owners import selects
+from incident_commander.evidence.trim import event_time
 
 QUESTION = Question(
     topic="traffic of one client",
@@ -58,6 +64,30 @@ def analyse(case: Case) -> Iterator[Finding]:
     for workload in case.workloads:
         if all(one.subject != workload.ref for one in measured) and failing(case, workload) is not None:
             yield from _flooded(case, workload, None)
+    yield from _multiplied(case)
+
+
+def _multiplied(case: Case) -> Iterator[Finding]:
+    """A client got several times its pods right before failures began further down. Only the time speaks for it."""
+    if (first := first_failing(case)) is None:
+        return
+    workload, fails = first
+    for client in (case.by_ref[ref] for ref in sorted(above(calls(case), workload.ref))):
+        ups = growth(case, client)
+        at = fields.parse_moment(event_time(ups[-1].event)) if ups else None
+        if at is None or ups[0].after < _SURGE * ups[-1].before or _serves(case, client):
+            continue
+        if fails.began_after(at, SOON):
+            finding = of_workload(
+                Cause.TRAFFIC_SURGE,
+                workload,
+                confidence=BAR,
+                summary=f"{workload.ref} fails since {client.ref} was scaled from {ups[-1].before} to {ups[0].after} "
+                f"pods: {gist(fails.said[0].value, 200)}",
+                evidence=[fails.said[0], citing.of_event(ups[0].event)],
+                facts={"client": client.ref},
+            )
+            yield replace(finding, coincides=True)
 
 
 def _flooded(case: Case, workload: Workload, rise: _Rise | None) -> Iterator[Finding]:

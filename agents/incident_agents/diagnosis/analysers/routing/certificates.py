@@ -13,7 +13,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_object, of_workload
 from incident_agents.diagnosis.symptoms.known_errors import EVERYDAY, first_of, told_by_product
 from incident_agents.diagnosis.symptoms.log_matches import said
-from incident_agents.diagnosis.topology.configuration import secret_holders
+from incident_agents.diagnosis.topology.configuration import secret_holders, settings
 from incident_agents.diagnosis.topology.external_hosts import is_outside
 from incident_agents.diagnosis.topology.makers import custom
 from incident_agents.diagnosis.topology.stores import behind_service
@@ -114,6 +114,8 @@ def _certificate(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -
     host = _host(line)
     # Who shows a certificate that has expired has to renew it, not who refuses it.
     server = _at(case, address, workload.namespace) if address is not None and problem != "Authority" else None
+    if address is None and problem == "Expired" and "client cert" not in line.lower():
+        server = _only_server(case, workload)
     shows = server if server is not None and (problem == "Expired" or server.recent_rollout) else None
     why, remedy = {"Expired": _not_read, "Name": _searched, "Authority": _without_roots}[problem](
         case, shows or workload, [text for _, text in lines], host
@@ -132,6 +134,13 @@ def _certificate(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -
         facts={"host": host, "problem": problem, "remedy": remedy},
         about=(workload,),
     )
+
+
+def _only_server(case: Case, workload: Workload) -> Workload | None:
+    """Where all that it was given to call by HTTPS is one workload."""
+    secure = (one.address for one in settings(case, workload) if one.scheme == "https")
+    found = [_at(case, address, workload.namespace) for address in secure]
+    return found[0] if found and all(one is found[0] for one in found) else None
 
 
 _NO_ROOTS = (

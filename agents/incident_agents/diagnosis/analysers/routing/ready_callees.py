@@ -32,6 +32,8 @@ QUESTION = Question(
 _NAMED, _UNHEARD, _COINCIDES = 78, 78, 54
 """Who suffers names him, or he complains himself; nobody's log is read, so that it is as likely as a fault
 of the caller's own; logs tell of something else."""
+_EDITED = 71
+"""A ready caller names him who was edited: more than an error of any program, less than one of a known kind."""
 _ANSWERS = re.compile(r"Readiness probe failed.*statuscode: 5\d\d")
 
 
@@ -60,7 +62,7 @@ def _only_callee(case: Case, caller: Workload) -> Iterator[Finding]:
 
 
 def _of_changes(case: Case) -> Iterator[Finding]:
-    """While the caller is ready too, it is the last resort: whatever else is found tells more than the time does."""
+    """While the caller is ready too, it is the last resort, unless he complains of the very one who was edited."""
     for found in changed_callees(case):
         caller, callee, change = found
         serves = not case.sick_of(caller)
@@ -71,19 +73,24 @@ def _of_changes(case: Case) -> Iterator[Finding]:
         what, cited, facts = _told(found)
         called = callee.ref in below(calls(case), caller.ref)
         who = f"its caller {caller.short}" if called else f"{caller.short}, whose store it may feed,"
+        weak = serves and not (said and change.edit and callee.ref in calls(case)[caller.ref])
         finding = of_workload(
             Cause.CRASH_AFTER_ROLLOUT if released else Cause.CONFIGURATION_CHANGED,
             callee,
-            confidence=BAR if serves else _NAMED if said else _COINCIDES if case.evidence.logs else _UNHEARD,
+            confidence=BAR if weak else _EDITED if serves else _of_unready(case, heard=said is not None),
             summary=f"{callee.ref} is ready, but {who} fails since {what} at "
             f"{change.at:%H:%M:%S} UTC" + (f": {gist(said.value, 200)}" if said else ""),
             evidence=[said, cited] if said else [cited],
             facts={"avoid": f"a restart of {caller.name}: it would get the same answers"} | facts,
-            about=[caller, *case.sick_of(caller)] if said and not serves else [],
+            about=[caller, *case.sick_of(caller)] if said and not weak else [],
         )
         if serves and released:
             finding = _for_people(finding, callee)
-        yield replace(finding, coincides=serves or said is None)
+        yield replace(finding, coincides=weak or said is None)
+
+
+def _of_unready(case: Case, *, heard: bool) -> int:
+    return _NAMED if heard else _COINCIDES if case.evidence.logs else _UNHEARD
 
 
 def _told(found: ChangedCallee) -> tuple[str, Citation, dict[str, str]]:

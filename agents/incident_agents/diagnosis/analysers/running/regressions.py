@@ -204,7 +204,7 @@ def _of_edit(workload: Workload, edit: ConfigEdit, rise: _Rise) -> Finding:
         Cause.CONFIGURATION_CHANGED,
         workload,
         list(workload.ready),
-        confidence=rise.confidence - _UNCHANGED,
+        confidence=max(BAR, rise.confidence - _UNCHANGED),
         summary=f"since {workload.ref} was restarted with ConfigMap {fields.name(edit.config_map)} as "
         f"{tool(edit.by)} changed it, {rise.words}",
         evidence=[*rise.cited, citing.of_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")],

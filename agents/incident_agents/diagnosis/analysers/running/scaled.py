@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
 from incident_agents.diagnosis.analysers.routing.services import runs_instead
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.alerts import alerted, of_scraping
+from incident_agents.diagnosis.symptoms.callees import feeders
+from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.symptoms.last_change import SOON
 from incident_agents.diagnosis.symptoms.presumed_callers import followed_by, presumed_callers
 from incident_agents.diagnosis.symptoms.suffering import suffers
 from incident_agents.diagnosis.topology import endpoints
@@ -22,6 +25,7 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import selects
 from incident_commander.evidence.trim import event_time
+from incident_commander.ports import Object
 
 QUESTION = Question(
     topic="scaling to zero",
@@ -29,7 +33,7 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.DEPLOYMENT,), events=True),
 )
 
-_PRESUMED = 76
+_PRESUMED, _LIKELY = 76, 62
 _NOBODY_ASKS = 46
 """Scaled to zero for a while, and nobody misses it: many are, on purpose."""
 
@@ -65,10 +69,13 @@ def _finding(case: Case, workload: Workload) -> Finding:
     presumed = presumed_callers(case, workload.namespace, stopped_at)
     missing += presumed
     told = {"missedBy": missing[0].short if missing else "", "plannedWork": _planned_work(case, workload)}
-    confidence = 92 if quotes else 84 if needed else _PRESUMED if presumed else 62 if missed else _NOBODY_ASKS
+    starved = _starved(case, workload, events)
+    confidence = 92 if quotes else 84 if needed else _PRESUMED if presumed else _NOBODY_ASKS
+    confidence = max(confidence, _LIKELY if missed or starved else 0)
     who = ", ".join(sorted({w.ref for w, _ in quotes} | {w.ref for w in callers})[:3])
     tail = f"; {who} calls it" if who else followed_by(presumed)
     tail += f"; messages pile up at {', '.join(waiting)}, which it takes them from" if waiting else ""
+    tail += f"; {starved.ref}, which shares a store with it, fails since" if starved and not missing else ""
     tail += f"; alert {alerts[0]} fires about it" if alerts else ""
     if any("downscaler" in key for key in fields.strings(workload.object, "metadata", "annotations")):
         tail += "; a downscaler did that, by its hours (annotations downscaler/uptime, downscaler/exclude)"
@@ -92,6 +99,13 @@ def _finding(case: Case, workload: Workload) -> Finding:
         facts=workload.facts() | {name: value for name, value in told.items() if value},
         about=frozenset({workload.ref, *(reference(s) for s in services), *(w.ref for w in missing)}),
     )
+
+
+def _starved(case: Case, worker: Workload, events: Sequence[Object]) -> Workload | None:
+    """Nobody calls a worker: who uses the same queue, and has been failing since it was stopped, misses it."""
+    at = fields.parse_moment(event_time(events[0])) if events else None
+    sharing = (w for w in case.workloads if at is not None and worker.ref in feeders(case, w))
+    return next((w for w in sharing if at and (fails := failing(case, w)) and fails.began_after(at, SOON)), None)
 
 
 def _planned_work(case: Case, workload: Workload) -> str:

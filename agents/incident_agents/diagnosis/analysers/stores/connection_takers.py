@@ -4,12 +4,11 @@ from __future__ import annotations
 
 import re
 from dataclasses import replace
-from itertools import takewhile
 
 from incident_agents.diagnosis.analysers.running.raised_settings import raised_setting
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
-from incident_agents.diagnosis.symptoms.scalings import scalings
+from incident_agents.diagnosis.symptoms.scalings import growth
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
@@ -55,10 +54,9 @@ def with_taker(case: Case, finding: Finding, store: Workload | None) -> Finding:
 
 
 def _with_more_pods(case: Case, finding: Finding, caller: Workload, store: Workload) -> Finding | None:
-    """The store stays the object: the pods may be needed. Those that a rollout adds replace others."""
-    told = scalings(case, caller.object)
-    ups = list(takewhile(lambda one: one.up and one.before > 0, told))
-    if not ups or caller.recent_rollout:
+    """The store stays the object: the pods may be needed."""
+    ups = growth(case, caller)
+    if not ups:
         return None
     before, now = ups[-1].before, ups[0].after
     return replace(

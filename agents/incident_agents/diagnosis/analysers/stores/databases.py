@@ -23,11 +23,12 @@ from incident_agents.diagnosis.metrics.movements import movements
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_agents.diagnosis.symptoms.alerts import fires
 from incident_agents.diagnosis.symptoms.dead_threads import cut_off, dead_thread
+from incident_agents.diagnosis.symptoms.failure_rate import failing
 from incident_agents.diagnosis.symptoms.known_errors import first_of
 from incident_agents.diagnosis.symptoms.store_errors import ERRORS, POOL, RELATIONAL
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.callers import known_services
-from incident_agents.diagnosis.topology.calls import calls
+from incident_agents.diagnosis.topology.calls import above, calls
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -370,11 +371,14 @@ def _newest_caller(case: Case, store: Workload) -> Workload | None:
 
 
 def _holds_up(case: Case, store: Workload) -> bool:
-    """Whether somebody who calls a store is measured to be slower than before, or to fall behind with messages."""
+    """Whether somebody who calls a store is measured to be slower or to fall behind, or mostly fails by timeouts."""
     late = case.once("slow ones", lambda: slow_ones(movements(case)).keys() | backlogs(case).keys())
-    return any(store.ref in called and ref in late for ref, called in calls(case).items())
+    waiting = (case.by_ref[ref] for ref in above(calls(case), store.ref))
+    timed_out = any(_TIMEOUT.search(one.value) for w in waiting if (fails := failing(case, w)) for one in fails.said)
+    return timed_out or any(store.ref in called and ref in late for ref, called in calls(case).items())
 
 
+_TIMEOUT = re.compile(r"time(?:d )?out", re.IGNORECASE)
 _PASSING = frozenset({Cause.DATABASE_LOCK_CONTENTION, Cause.REPLICATION_LAG, Cause.MESSAGE_QUEUE_BACKLOG})
 """What every busy store says now and then, and recovers from."""
 
