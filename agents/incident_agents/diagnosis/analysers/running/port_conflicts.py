@@ -23,6 +23,8 @@ QUESTION = Question(
 
 _IN_USE = phrases("AddressInUse")
 _PORT = re.compile(r"(?::|[Pp]ort[ =:]{1,2}|\]:|', )(?P<port>\d{2,5})\b")
+_CLOCK = re.compile(r"\d{2}:\d{2}:\d{2}(?:[+-]\d{2}:\d{2})?")
+_SOCKET = re.compile(r"\bunix[ :]{1,3}/|/[\w.-]{1,100}\.sock(?:et)?\b")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -41,6 +43,8 @@ def _conflict(case: Case, workload: Workload, pod: Object, container: pods.Conta
     said = last_said(case, pod, container.name, _IN_USE)
     if container.ready and (said is None or not container.restarts):
         return None  # it got over it
+    if said is not None and _SOCKET.search(said[1]):
+        return None  # a file that was left behind
     port = _named(said[1]) if said is not None else None
     other, path = _rival(pod, container, port)
     if said is None and not (other and container.restarts):
@@ -78,8 +82,8 @@ def _elsewhere(pod: Object, port: str) -> str:
 
 
 def _named(line: str) -> int | None:
-    """The port in a complaint; the last one, since timestamps come first."""
-    found = [int(m["port"]) for m in _PORT.finditer(line[:1000])]
+    """The port in a complaint: the last number that may be one, and is no part of a time."""
+    found = [int(m["port"]) for m in _PORT.finditer(_CLOCK.sub("", line[:1000]))]
     return found[-1] if found else None
 
 
