@@ -1,10 +1,11 @@
-"""A workload is scaled to zero, and somebody calls it."""
+"""A workload is scaled to zero, or to fewer members than are asked for, and somebody misses it."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
 from incident_agents.diagnosis.analysers.routing.services import runs_instead
+from incident_agents.diagnosis.analysers.running.missing_members import missing_members
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
@@ -29,7 +30,7 @@ from incident_commander.ports import Object
 
 QUESTION = Question(
     topic="scaling to zero",
-    causes={Cause.SCALED_TO_ZERO},
+    causes={Cause.SCALED_TO_ZERO, Cause.DEPENDENCY_DOWN},
     needs=Needs(kinds=(kinds.DEPLOYMENT,), events=True),
 )
 
@@ -40,6 +41,7 @@ _NOBODY_ASKS = 46
 
 def analyse(case: Case) -> Iterator[Finding]:
     """One finding for each Deployment and StatefulSet without wanted replicas."""
+    yield from missing_members(case)
     for workload in case.workloads:
         none = (
             workload.kind in ("Deployment", "StatefulSet") and fields.integer(workload.object, "spec", "replicas") == 0

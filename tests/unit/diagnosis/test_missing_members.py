@@ -1,0 +1,20 @@
+"""A StatefulSet was scaled down, and a caller still asks for the pods that went."""
+
+import pytest
+
+from incident_commander.api.causes import Cause
+from tests.unit.diagnosis.builders import event, log, meta, template
+from tests.unit.diagnosis.shop import shop
+from tests.unit.diagnosis.test_ready_callees import not_ready
+
+
+@pytest.mark.parametrize(("replicas", "blamed"), [(1, True), (3, False)])
+def test_it_is_to_get_them_back_and_the_caller_is_not_restarted(replicas, blamed):
+    made = shop()
+    not_ready(made)
+    spec = {"replicas": replicas, "template": template("kv")}
+    store = {"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": meta("kv"), "spec": spec}
+    made.more += [store, event(store, "SuccessfulDelete", "delete Pod kv-2 in StatefulSet kv successful")]
+    made.logs = [log(made.pods["web"], *["ERROR no quorum; silent are kv-1.kv and kv-2.kv"] * 5)]
+    top = made.diagnose().hypotheses[0]
+    assert (top.cause is Cause.DEPENDENCY_DOWN and "--replicas=3" in top.facts.get("remedy", "")) is blamed
