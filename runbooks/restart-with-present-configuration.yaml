@@ -4,8 +4,8 @@ metadata:
   name: restart-with-present-configuration
 spec:
   description: >-
-    Somebody mended a ConfigMap or a Secret, or renewed a certificate, and the pods run on with what they read when they
-    started: restart them, pod by pod.
+    Somebody mended a ConfigMap or a Secret, renewed a certificate, or made a Service anew, and the pods run on with
+    what they read when they started: restart them, pod by pod.
   match:
     causes:
       - DatabaseCredentialsInvalid

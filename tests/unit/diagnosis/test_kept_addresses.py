@@ -57,3 +57,9 @@ def test_an_address_that_it_was_given_comes_back_with_a_restart() -> None:
     made = calling()
     made.pods["web"]["spec"]["containers"][0]["env"].append({"name": "SPARE_URL", "value": f"http://{FORMER}:8080"})
     assert kept(made) == []
+
+
+@pytest.mark.parametrize(("headless", "restarted"), [(False, "Service/orders"), (True, None)])
+def test_a_restart_is_planned_where_the_service_itself_was_made_anew(headless: bool, restarted: str | None) -> None:
+    (found,) = kept(calling(FORMER if headless else "10.96.7.7", headless=headless, replaced=130 if headless else 40))
+    assert found.facts.get("changedSinceStart") == restarted

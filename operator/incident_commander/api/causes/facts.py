@@ -24,7 +24,7 @@ COMMON: Mapping[str, str] = {
     "changedConfigMap": "a ConfigMap that its pods read and that somebody edited right before the trouble",
     "configReadAtStart": "`true` or `false`: pods read it only when they start, as environment or `subPath`; "
     "or they were replaced since the edit, and run on",
-    "changedSinceStart": "a ConfigMap or Secret, as `Kind/name`, that was changed after all of its pods had read it; "
+    "changedSinceStart": "a ConfigMap, Secret or Service, as `Kind/name`, changed after all of its pods had read it; "
     "or that a store has read anew since, and which refuses their login",
     "recentRollout": "`true` or `false`: the newest revision is younger than an hour, or became so before the symptom "
     "began by less than that; a mere restart does not count",

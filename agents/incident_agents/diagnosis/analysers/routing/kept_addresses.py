@@ -21,7 +21,9 @@ from incident_commander.ports import Object
 
 _OFTEN = 3
 _LEARNT = timedelta(minutes=2)
-"""Who asks again knows the new addresses by then."""
+"""Who asks again knows the new addresses of pods by then, which have to get ready first."""
+_CACHED = timedelta(seconds=30)
+"""The same of a Service's own: the ttl in the Corefile that kubeadm writes."""
 _NAMED, _GUESSED = 82, 68
 """Its configuration names the Service; or no other one fits."""
 
@@ -77,7 +79,8 @@ def _finding(case: Case, workload: Workload, said: Sequence[Complaint]) -> Findi
             "expected": name,
             "problem": "Host",
             "remedy": f"Restart it, so that it asks again{f'.{lasting} Now' if _headless(service) else ''}: {again}",
-        },
+        }
+        | ({"changedSinceStart": f"Service/{name}"} if named and not _headless(service) else {}),
         about=(*felt(case, workload), *workload.living),
     )
 
@@ -95,7 +98,7 @@ def _moved(case: Case, service: Object, said: Complaint) -> bool:
         and said.address.port in ports
         and began is not None
         and any(began < at for at in made)
-        and (case.now - max(made) >= _LEARNT)
+        and (case.now - max(made) >= (_LEARNT if _headless(service) else _CACHED))
     )
 
 
