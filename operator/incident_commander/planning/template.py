@@ -70,10 +70,16 @@ def expand(text: str, values: Mapping[str, str]) -> str:
 
 
 def expand_for_people(text: str, values: Mapping[str, str]) -> str:
-    """The same for a text that is only read: what is not known is said to be so, and a long text is cut."""
+    """The same for a text that is only read: what is not known is said to be so, and a long text is cut.
+
+    That is done after a sentence where much is left so: half a command does harm.
+    """
     expanded = _REFERENCE.sub(lambda found: values.get(found[1], NOT_KNOWN), text)
     printable = "".join(c if c.isprintable() else " " for c in expanded)
-    return printable if len(printable) <= MAX_LENGTH else printable[: MAX_LENGTH - 1] + "…"
+    if len(printable) <= MAX_LENGTH:
+        return printable
+    sentences = printable[:MAX_LENGTH].rpartition(". ")[0]
+    return f"{sentences}." if len(sentences) >= MAX_LENGTH // 3 else printable[: MAX_LENGTH - 1] + "…"
 
 
 def _fields(root: str, ref: TargetRef | None) -> dict[str, str]:

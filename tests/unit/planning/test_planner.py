@@ -245,6 +245,14 @@ class TestEscalating:
         assert message.isprintable()
         assert len(message) <= 256
 
+    def test_a_long_message_ends_with_a_whole_sentence_and_not_with_half_a_command(self) -> None:
+        remedy = "Give the volume of web more room, and see what fills it. " * 4
+        book = runbook(
+            "r", {"action": "Escalate", "parameters": {"message": "Or: kubectl delete pod -l app=web -n shop"}}
+        )
+        (plan,) = find(book, hypotheses=[hypothesis(facts={"remedy": remedy.strip()})]).plans
+        assert plan.steps[0].parameters["message"] == remedy.strip()
+
     def test_what_helps_in_this_very_case_stands_before_what_usually_helps(self) -> None:
         known = hypothesis(facts={"remedy": "Delete pod web-1."})
         (plan,) = find(runbook("r", ASK), hypotheses=[known]).plans
