@@ -73,3 +73,15 @@ def test_waits_for_a_lock_are_the_cause_where_callers_time_out(words, held_up):
     ]
     made.logs = [log(made.pods["db"], *lines, container="db"), log(made.pods["web"], *errors(words))]
     assert (Cause.DATABASE_LOCK_CONTENTION in {one.cause for one in confident(made)}) is held_up
+
+
+def test_the_program_whose_login_is_refused_goes_before_the_nginx_that_passes_its_words_on():
+    made = shop()
+    refused = "Uncaught PDOException: SQLSTATE[HY000] [1045] Access denied for user 'shop'@'10.244.1.5'"
+    for name in ("orders", "web"):  # whichever comes first
+        other = "web" if name == "orders" else "orders"
+        made.logs = [
+            log(made.pods[name], *errors(f'FastCGI sent in stderr: "{refused}"'), container=name),
+            log(made.pods[other], *errors(refused), container=other),
+        ]
+        assert confident(made)[0].object.name == other

@@ -72,6 +72,8 @@ _TOGETHER = 2
 _LATE, _APART = timedelta(hours=1), timedelta(minutes=5)
 """What came within this is new; what came so soon after another came with it."""
 _STOPPED = 74
+_PASSED_ON = "FastCGI sent in stderr"
+"""So nginx logs what the program behind it says: of the two that one goes first."""
 _HELD_UP = 76
 """Everyday locks, but that callers are slow since."""
 _HOLDS = 86
@@ -116,7 +118,8 @@ def analyse(case: Case) -> Iterator[Finding]:
         most = 1 if heard.cause is Cause.DATABASE_CREDENTIALS_INVALID else 3
         for place, (service, store) in enumerate(likely[:most]):
             found = _finding(case, heard, service, store, alone=heard.kind == POOL and pooled < _TOGETHER)
-            found = replace(found, confidence=max(1, found.confidence - _LESS * place))
+            second_hand = _PASSED_ON in heard.said[-1][1]
+            found = replace(found, confidence=max(1, found.confidence - _LESS * place - second_hand))
             yield with_user(case, with_taker(case, found, store), store)
     yield from _stopped(case)
     yield from _cut_off(case)
