@@ -8,12 +8,13 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.reason import Reason
 from incident_agents.diagnosis.symptoms.callees import is_unchanged
+from incident_agents.diagnosis.symptoms.exit_reason import exit_reason
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, pods
 from incident_commander.evidence.logs.failures import failure_in
 
 _ITEM = re.compile(
-    r"(?<![\w./-])(?P<what>job|message|msg|task|event|record|order|item|offset|delivery)[ _]?(?:id)?[\"':=# ]{1,4}"
+    r"(?<![\w./-])(?P<what>job|message|task|event|record|order|item|offset|delivery)[ _]?(?:id)?[\"':=# ]{1,4}"
     r"(?P<id>\d{1,20}|[0-9a-f]{8}-[0-9a-f-]{27})\b(?! of |[/.]\w)",
     re.IGNORECASE,
 )
@@ -32,6 +33,9 @@ def poison_message(case: Case, finding: Finding) -> Reason | None:
         container = pods.container(pod, finding.facts.get("container", ""))
         if container is None or container.init or container.restarts < _AGAIN:
             continue
+        why = exit_reason(case, pod, container.name, _SHORT)
+        if why is not None and why.error is not None and not why.error.everyday:
+            continue  # it has said what ends it
         said = [(log, line) for log in case.logs(pod, container.name) for line in log.lines]
         if len(said) > _SHORT or any((one := failure_in(line)) and one.kind.remote for _, line in said):
             continue
