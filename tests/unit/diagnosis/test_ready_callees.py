@@ -179,6 +179,7 @@ def with_edit(made, kind, *readers):
         for spec in (made.pods[name]["spec"], made.deployments[name]["spec"]["template"]["spec"]):
             spec["volumes"] = [{"name": "keys", **source}]
     made.pods[readers[0]]["status"]["containerStatuses"] = [running(readers[0], age=415)]
+    made.pods[readers[0]]["status"]["startTime"] = ago(seconds=416)
     return made
 
 
@@ -221,10 +222,7 @@ def test_who_fails_since_a_restart_with_an_edited_config_map_is_not_said_to_be_r
     made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
     made.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=416))
     made.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=0))
-    made.logs = [
-        log(made.pods["web"], *requests(410)),
-        log(made.pods["orders"], *requests(410)[-410:], container="orders"),
-    ]
+    made.logs = [log(made.pods["orders"], *requests(410)[-410:], container="orders")]
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts["changedConfigMap"]) == (Cause.CONFIGURATION_CHANGED, "keys")
     assert "was restarted with ConfigMap keys" in top.summary

@@ -7,10 +7,12 @@ suspected where that edit was the last change before an alert.
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from incident_agents.diagnosis.analysers.running.outdated_configuration import outdated_configuration
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, edited
 from incident_agents.diagnosis.symptoms.failure_rate import failing
 from incident_agents.diagnosis.symptoms.last_change import followed_by_alert
@@ -86,7 +88,10 @@ def _suspected(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Fin
     """Only of pods that have started since: most programs read their files once."""
     starts = [fields.moment(pod, "status", "startTime") for pod in workload.ready]
     alert = followed_by_alert(case, workload, edit.at)
-    if alert is None or not any(start is not None and start >= edit.at for start in starts):
+    if not any(start is not None and start >= edit.at for start in starts):
+        return
+    if alert is None:
+        yield from _failing_since(case, workload, edit)
         return
     minutes = max(1, round((alert.starts_at - edit.at).total_seconds() / 60))
     suffering = felt(case, workload)
@@ -104,6 +109,22 @@ def _suspected(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Fin
         facts={"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)},
         about=[reference(edit.config_map), *suffering],
     )
+
+
+def _failing_since(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:
+    """Without an alert right after it, by its own log: too little to act on."""
+    if (fails := failing(case, workload)) is not None:
+        finding = of_workload(
+            Cause.CONFIGURATION_CHANGED,
+            workload,
+            workload.ready,
+            confidence=BAR,
+            summary=f"since {workload.ref} was restarted with ConfigMap {fields.name(edit.config_map)} as "
+            f"{tool(edit.by)} changed it, {fails.share:.0%} of what it logs are failures",
+            evidence=[*fails.said, *_cited(edit)],
+            facts={"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)},
+        )
+        yield replace(finding, coincides=True)
 
 
 def _cited(edit: ConfigEdit) -> list[Citation]:

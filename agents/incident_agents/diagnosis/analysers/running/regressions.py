@@ -15,7 +15,7 @@ from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.movements import Movement, failing_shares, movements
 from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.symptoms.alerts import alerted
-from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, edited
+from incident_agents.diagnosis.symptoms.config_edits import edited
 from incident_agents.diagnosis.symptoms.failure_rate import failing
 from incident_agents.diagnosis.symptoms.last_change import followed_by_alert
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
@@ -28,12 +28,11 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.authors import tool
 from incident_commander.evidence.logs.times import time_in
 
 QUESTION = Question(
     topic="errors",
-    causes={Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED},
+    causes={Cause.CRASH_AFTER_ROLLOUT},
     needs=Needs(measures=(Measure.ERRORS,)),
 )
 
@@ -73,7 +72,7 @@ def analyse(case: Case) -> Iterator[Finding]:
     ratios = grouped(failing_shares(case), lambda m: m.subject)
     timed = (m for m in movements(case) if m.measure is Measure.LATENCY and not m.alerted)
     delays = grouped(timed, lambda m: m.subject)
-    failing = {ref for ref, moved in ratios.items() if _now(case, moved) >= _MORE}
+    erring = {ref for ref, moved in ratios.items() if _now(case, moved) >= _MORE}
     late = {ref for ref, moved in delays.items() if any(m.rose >= _MUCH_LATER for m in moved)}
     for workload in case.workloads:
         living = list(workload.living)
@@ -88,10 +87,10 @@ def analyse(case: Case) -> Iterator[Finding]:
             shares = ratios.get(workload.ref, [])
             fails = _measured(case, shares, since) or _alerted(case, workload, since) or _said(case, workload, since)
             fails = fails or _late(case, workload, since)
-        if fails is not None and (edit := edited(workload)) is not None:
-            yield _of_edit(workload, edit, fails)
-        elif fails is not None:
-            yield _finding(case, workload, fails, calls(case).get(workload.ref, frozenset()) & failing)
+        if fails is not None and edited(workload) is not None and failing(case, workload) is not None:
+            continue  # its newest revision is only the restart that brought an edit: config_changes.py
+        if fails is not None:
+            yield _finding(case, workload, fails, calls(case).get(workload.ref, frozenset()) & erring)
         elif slower := _slower(workload, own):
             below = calls(case).get(workload.ref, frozenset())
             # What it asks of its stores since then is its doing as well.
@@ -196,20 +195,6 @@ def _went_back(case: Case, workload: Workload) -> bool:
     """Whether the newest revision is an older one again, and more was changed since: somebody has been mending."""
     newest = workload.revisions[0]
     return newest.again and (newest.since is None or followed_by_alert(case, workload, newest.since) is None)
-
-
-def _of_edit(workload: Workload, edit: ConfigEdit, rise: _Rise) -> Finding:
-    """The newest revision is only the restart by which its pods got an edited ConfigMap."""
-    return of_workload(
-        Cause.CONFIGURATION_CHANGED,
-        workload,
-        list(workload.ready),
-        confidence=max(BAR, rise.confidence - _UNCHANGED),
-        summary=f"since {workload.ref} was restarted with ConfigMap {fields.name(edit.config_map)} as "
-        f"{tool(edit.by)} changed it, {rise.words}",
-        evidence=[*rise.cited, citing.of_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")],
-        facts={"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)},
-    )
 
 
 def _finding(case: Case, workload: Workload, rise: _Rise, below: frozenset[str]) -> Finding:
