@@ -19,6 +19,7 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.evidence.lines import clean_line
+from incident_commander.evidence.storage import has_claims
 from incident_commander.evidence.structured import shortened
 from incident_commander.ports import Object
 
@@ -175,3 +176,10 @@ def of_workload(
         about=_references((workload, maker, *sick, *about)),
         depends_on=_references(depends_on),
     )
+
+
+def or_undo(words: str, workload: Workload) -> str:
+    """Advice that goes on with a rollback by hand; not of what keeps data or is made by others, nor half a command."""
+    plain = workload.kind == "Deployment" and workload.maker is None and not has_claims(workload.object)
+    whole = f"{words} Or roll it back: kubectl rollout undo {workload.short} -n {workload.namespace}"
+    return whole if plain and len(whole) <= LONGEST else words[:LONGEST]

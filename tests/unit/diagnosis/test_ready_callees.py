@@ -226,3 +226,15 @@ def test_who_fails_since_a_restart_with_an_edited_config_map_is_not_said_to_be_r
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts["changedConfigMap"]) == (Cause.CONFIGURATION_CHANGED, "keys")
     assert "was restarted with ConfigMap keys" in top.summary
+
+
+@pytest.mark.parametrize("why", ["a claim", "a migration"])
+def test_no_rollback_is_advised_of_a_callee_with_data(why):
+    made = with_release()
+    orders = made.deployments["orders"]
+    if why == "a claim":
+        orders["spec"]["template"]["spec"]["volumes"] = [{"name": "d", "persistentVolumeClaim": {"claimName": "d"}}]
+    else:
+        orders["metadata"]["annotations"]["kubernetes.io/change-cause"] = "2, with the migration of prices"
+    (found,) = serving(made)
+    assert "undo" not in found.facts["remedy"]

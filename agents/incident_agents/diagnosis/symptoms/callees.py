@@ -68,8 +68,8 @@ def feeders(case: Case, reader: Workload) -> set[str]:
 
 def _suffers_since(case: Case, caller: Workload, at: datetime) -> bool:
     """Failures may begin just before a revision is on record: ``Recreate`` ends the old pods first."""
-    if (since := unready_since(case, caller)) is not None:
-        return at <= since <= at + SOON
+    if case.sick_of(caller):
+        return (since := unready_since(case, caller)) is not None and at <= since <= at + SOON
     fails = failing(case, caller)
     return fails is not None and fails.began_after(at - TOGETHER, SOON)
 

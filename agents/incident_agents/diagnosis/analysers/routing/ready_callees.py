@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload, or_undo
 from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.symptoms.callees import ChangedCallee, changed_callees, unchanged_callees
 from incident_agents.diagnosis.symptoms.failure_rate import failing
@@ -21,7 +21,6 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.authors import tool
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.storage import has_claims
 
 QUESTION = Question(
     topic="changes before the trouble",
@@ -114,10 +113,7 @@ def _told(found: ChangedCallee) -> tuple[str, Citation, dict[str, str]]:
 
 def _for_people(finding: Finding, callee: Workload) -> Finding:
     """While all pods are ready, the time alone is no reason for a machine to roll back."""
-    undo = f"kubectl rollout undo {callee.short} -n {callee.namespace}"
-    remedy = f"See how {callee.name} answers since its release"
-    if callee.kind == "Deployment" and not has_claims(callee.object):
-        remedy += f"; if it is slow or wrong, roll it back: {undo}"
+    remedy = or_undo(f"See whether {callee.name} answers late or otherwise since its release, and mend that.", callee)
     facts = {name: value for name, value in finding.facts.items() if name != "servedRevision"}
     return replace(finding, facts={"remedy": remedy} | facts)
 

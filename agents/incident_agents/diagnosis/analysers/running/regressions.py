@@ -10,7 +10,7 @@ from statistics import median
 from incident_agents.diagnosis.analysers.routing.slow import waited_for
 from incident_agents.diagnosis.analysers.running.changed_formats import changed_formats
 from incident_agents.diagnosis.case import Case, grouped
-from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_workload, or_undo
 from incident_agents.diagnosis.metrics.measures import Measure, measure_of
 from incident_agents.diagnosis.metrics.movements import Movement, failing_shares, movements
 from incident_agents.diagnosis.ranking import BAR
@@ -50,8 +50,6 @@ _SLOWER, _MILLISECONDS = 1.8, 20.0
 _APART = 90.0
 """Seconds: pods need some to start, and rates some to follow."""
 _COINCIDES = 80
-_UNCHANGED = 12
-"""Less sure where its containers are as before."""
 _NOTICED = 48
 """Why it is slower: nobody rolls back for some milliseconds."""
 
@@ -216,9 +214,7 @@ def _finding(case: Case, workload: Workload, rise: _Rise, below: frozenset[str])
         workload,
         list(workload.ready),
         container,
-        confidence=_PASSED_ON
-        if below or _went_back(case, workload)
-        else rise.confidence + (4 if changed else -_UNCHANGED),
+        confidence=_PASSED_ON if below or _went_back(case, workload) else rise.confidence + (4 if changed else -12),
         summary=f"since the newest revision of {workload.ref}, which changed {what or 'nothing in its containers'}, "
         f"{rise.words}{tail}",
         evidence=[
@@ -231,9 +227,7 @@ def _finding(case: Case, workload: Workload, rise: _Rise, below: frozenset[str])
     )
     left = {name: value for name, value in finding.facts.items() if rise.way_back or name != "servedRevision"}
     if rise.way_back and rise.confidence >= _MEASURED and what and "servedRevision" not in left:
-        undo = f"kubectl rollout undo {workload.short} -n {workload.namespace}"
-        back = f"Take back what its newest revision changed: {what}."[:LONGEST]
-        left["remedy"] = back if workload.maker is not None else f"{back[:120]} Or roll it back: {undo}"
+        left["remedy"] = or_undo(f"Take back what its newest revision changed: {what}.", workload)
     elif "servedRevision" not in left:  # no container has ended, so none has last words
         compared = f"what its newest revision changed ({what})" if what else "its newest revision"
         log = f"kubectl logs -n {workload.namespace} {fields.name(pod)} -c {container}"
