@@ -61,6 +61,13 @@ class Shop:
         self.services[name] = service(name, {"app": name}, port=port, target=port, clusterIP=address)
         self.endpoints[name] = (True,)
 
+    def release(self, name: str, age: float, *, old_ready: int = 0, **old: Any) -> None:
+        """Its second revision came so long ago; ``old`` is what the first one's ReplicaSet has otherwise."""
+        owner = self.deployments[name]
+        self.more = [o for o in self.more if not o["metadata"]["name"].startswith(f"{name}-")]
+        self.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=age))
+        self.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=old_ready, **old))
+
     def without_endpoints(self, name: str) -> None:
         """As if no pod of it were ready."""
         self.endpoints[name] = ()

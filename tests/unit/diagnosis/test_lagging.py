@@ -5,7 +5,7 @@ import pytest
 from incident_agents.diagnosis.ranking import BAR
 from incident_commander.api.causes import Cause
 from incident_commander.ports import Series
-from tests.unit.diagnosis.builders import NS, crash_looping, log, replica_set, template, told
+from tests.unit.diagnosis.builders import NS, crash_looping, log, template, told
 from tests.unit.diagnosis.exporters import Load, cadvisor, counter, gauge
 from tests.unit.diagnosis.fleet import scaled_to_zero
 from tests.unit.diagnosis.shop import Shop, shop, tier
@@ -72,11 +72,8 @@ def test_a_consumer_that_crashes_is_why_messages_wait() -> None:
 @pytest.mark.parametrize(("age", "blamed"), [(300, "orders"), (1500, "db")])
 def test_the_client_that_was_rolled_out_just_before_is_why_messages_wait(age: float, blamed: str) -> None:
     made = with_broker()
-    owner = made.deployments["orders"]
     older = template("orders", tier("orders", "registry.example.com/orders:1", 8080, DB_HOST="db", DB_PORT="9092"))
-    made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
-    made.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=age))
-    made.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=0, template=older))
+    made.release("orders", age, template=older)
     top = made.diagnose(series=queued((10, 5000))).hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.MESSAGE_QUEUE_BACKLOG, f"Deployment/shop/{blamed}")
 

@@ -162,11 +162,8 @@ def serving(made, failing_for=410):
 
 def with_release(seconds=420):
     made = shop()
-    owner = made.deployments["orders"]
     before = template("orders", tier("orders", "registry.example.com/orders:1", 8080, DB_HOST="db", DB_PORT="3306"))
-    made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
-    made.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=seconds))
-    made.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=0, template=before))
+    made.release("orders", seconds, template=before)
     return made
 
 
@@ -218,10 +215,7 @@ def test_it_steps_back_for_any_cause_that_has_more_for_it_than_the_time():
 
 def test_who_fails_since_a_restart_with_an_edited_config_map_is_not_said_to_be_released():
     made = with_edit(shop(), "ConfigMap", "orders")
-    owner = made.deployments["orders"]
-    made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
-    made.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=416))
-    made.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=0))
+    made.release("orders", 416)
     made.logs = [log(made.pods["orders"], *requests(410)[-410:], container="orders")]
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts["changedConfigMap"]) == (Cause.CONFIGURATION_CHANGED, "keys")

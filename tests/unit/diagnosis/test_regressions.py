@@ -222,12 +222,9 @@ def failures(words, first=4.5, last=0.0):
 def with_release(security=None, **logs):
     """orders got another image five minutes ago; its revision before is known to have served."""
     made = shop()
-    owner = made.deployments["orders"]
     before = template("orders", container("orders", "registry.example.com/orders:1"))
     before["spec"]["containers"][0] |= {"securityContext": security} if security else {}
-    made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
-    made.more.append(replica_set(owner, "6d4b75cb6d", replicas=1, ready=1, revision=2, age=5 * MINUTES))
-    made.more.append(replica_set(owner, "5c9d8f7b66", replicas=0, ready=1, template=before))
+    made.release("orders", 5 * MINUTES, old_ready=1, template=before)
     made.logs = [log(made.pods[name], *lines, container=name) for name, lines in logs.items()]
     return made.diagnose().hypotheses[0]
 
