@@ -25,8 +25,8 @@ _TOOLS = {
     "kubelet": "the kubelet",
     FIELD_MANAGER_EXECUTOR: "Incident Commander",
 }
-_BORN = timedelta(seconds=2)
-"""An object and the first record of its fields have their times from two looks at the clock."""
+BORN = timedelta(seconds=2)
+"""What is written so soon after an object was made is part of making it."""
 
 
 class Edit(NamedTuple):
@@ -37,26 +37,22 @@ class Edit(NamedTuple):
     path: str = ""
 
 
-def _edits(obj: Object | None, kind: Kind | None) -> list[Edit]:
-    """By ``managedFields``, whose times have whole seconds; who reports a status edits nothing."""
-    return [
+def last_edit(obj: Object | None, kind: Kind | None = None) -> Edit | None:
+    """By ``managedFields``, whose times have whole seconds; a status is no edit. ``kind`` matters for a node alone."""
+    found = [
         Edit(at, fields.text(entry, "manager"), f"metadata.managedFields[{n}].time")
         for n, entry in enumerate(fields.items(obj, "metadata", "managedFields"))
         if (at := fields.moment(entry, "time")) is not None
         and fields.text(entry, "subresource") != "status"
         and _decides(kind, fields.mapping(entry, "fieldsV1"))
     ]
-
-
-def last_edit(obj: Object | None, kind: Kind | None = None) -> Edit | None:
-    """None where nobody is on record. ``kind`` matters for a node alone."""
-    return max(_edits(obj, kind), default=None)
+    return max(found, default=None)
 
 
 def last_alteration(obj: Object | None) -> Edit | None:
     """The last edit, unless that made the object."""
     edit, born = last_edit(obj), fields.created(obj or {})
-    return edit if edit is not None and (born is None or edit.at - born > _BORN) else None
+    return edit if edit is not None and (born is None or edit.at - born > BORN) else None
 
 
 def tool(manager: str) -> str:

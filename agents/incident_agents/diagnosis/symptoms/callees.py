@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.symptoms.config_edits import ConfigEdit, edited, rekeyed
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.symptoms.failure_rate import fails_since
 from incident_agents.diagnosis.symptoms.last_change import SOON, TOGETHER
 from incident_agents.diagnosis.symptoms.suffering import unready_since
 from incident_agents.diagnosis.topology.calls import above, below, calls
@@ -70,8 +70,7 @@ def _suffers_since(case: Case, caller: Workload, at: datetime) -> bool:
     """Failures may begin just before a revision is on record: ``Recreate`` ends the old pods first."""
     if case.sick_of(caller):
         return (since := unready_since(case, caller)) is not None and at <= since <= at + SOON
-    fails = failing(case, caller)
-    return fails is not None and fails.began_after(at - TOGETHER, SOON)
+    return fails_since(case, caller, at - TOGETHER, SOON)
 
 
 def _shares(caller: Workload, change: Change) -> bool:

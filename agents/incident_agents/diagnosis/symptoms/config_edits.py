@@ -11,15 +11,13 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.authors import Edit, last_alteration, last_edit
+from incident_commander.evidence.authors import BORN, Edit, last_alteration, last_edit, tool
 from incident_commander.evidence.mounts import read_by
 from incident_commander.evidence.revisions import releases
 from incident_commander.evidence.trim import applied_data
 from incident_commander.evidence.versions import versions_of
 from incident_commander.ports import Object
 
-_BORN = timedelta(seconds=2)
-"""What is written so soon after an object was made is part of making it, unless it differs from what was applied."""
 _APPLIES = "kubectl-client-side-apply"
 _CLOCKS = timedelta(minutes=1)
 
@@ -35,6 +33,11 @@ class ConfigEdit:
     keys: tuple[str, ...]
     at_start: bool
     """Whether pods read it only when they start."""
+
+    @property
+    def facts(self) -> dict[str, str]:
+        """Who changed what, as a finding tells it."""
+        return {"changedBy": tool(self.by), "changedKeys": ", ".join(self.keys)}
 
 
 def edited(workload: Workload) -> ConfigEdit | None:
@@ -91,7 +94,7 @@ def _edits(workload: Workload) -> Iterator[ConfigEdit]:
             at, by = fields.moment(entry, "time"), fields.text(entry, "manager")
             if at is None or by == FIELD_MANAGER_EXECUTOR:
                 continue
-            if at - born > _BORN or (keys and by != _APPLIES):
+            if at - born > BORN or (keys and by != _APPLIES):
                 yield ConfigEdit(found, by, at, place, keys, at_start)
 
 

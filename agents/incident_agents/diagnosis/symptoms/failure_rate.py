@@ -81,6 +81,11 @@ def failing(case: Case, workload: Workload) -> Failing | None:
     return Failing(failed / total, hourly, cited, _onset(most, heard), heard.begins)
 
 
+def fails_since(case: Case, workload: Workload, at: datetime, within: timedelta) -> bool:
+    """Whether it fails now, and began to soon after that time."""
+    return (fails := failing(case, workload)) is not None and fails.began_after(at, within)
+
+
 def _onset(remark: Remark, listened: Listened) -> datetime | None:
     times = [at for place in remark.places if (at := listened.told_at(place)) is not None]
     pauses = [later - earlier for earlier, later in pairwise(times)]

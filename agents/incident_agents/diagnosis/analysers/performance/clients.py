@@ -14,7 +14,7 @@ from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workl
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import movements
 from incident_agents.diagnosis.ranking import BAR
-from incident_agents.diagnosis.symptoms.failure_rate import failing, first_failing
+from incident_agents.diagnosis.symptoms.failure_rate import failing, fails_since, first_failing
 from incident_agents.diagnosis.symptoms.last_change import SOON
 from incident_agents.diagnosis.symptoms.scalings import growth
 from incident_agents.diagnosis.topology.calls import above, calls
@@ -131,8 +131,7 @@ def _flooded(case: Case, workload: Workload, rise: _Rise | None) -> Iterator[Fin
 def _counted(case: Case, workload: Workload, client: Workload) -> _Rise | None:
     """By the lines of its longest log, before and after the client came, where the failures began only then."""
     came = min((at for pod in client.living if (at := fields.created(pod)) is not None), default=None)
-    fails = failing(case, workload)
-    if came is None or fails is None or not fails.began_after(came, SOON):
+    if came is None or not fails_since(case, workload, came, SOON):
         return None
     listened = max(case.listen_to(workload), key=lambda one: len(one.log.lines))
     times = [at for place in range(len(listened.log.lines)) if (at := listened.told_at(place)) is not None]

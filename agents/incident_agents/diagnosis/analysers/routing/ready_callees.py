@@ -97,8 +97,7 @@ def _told(found: ChangedCallee) -> tuple[str, Citation, dict[str, str]]:
     caller, callee, (_, edit, secret) = found
     if edit is not None:
         cited = citing.of_object(edit.config_map, f"metadata.managedFields[{edit.place}].time")
-        facts = {"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)}
-        return f"{tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}", cited, facts
+        return f"{tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}", cited, edit.facts
     if secret is not None:
         name, by = fields.name(secret[0]), tool(secret[1].by)
         remedy = (

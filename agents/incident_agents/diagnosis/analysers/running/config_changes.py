@@ -79,7 +79,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 *(citing.of_log(*one) for one in refused[-1:]),
                 *_cited(edit),
             ],
-            facts={"changedBy": tool(edit.by), "changedKeys": keys},
+            facts=edit.facts,
             about=[reference(edit.config_map)],
         )
 
@@ -106,7 +106,7 @@ def _suspected(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Fin
         summary=f"{tool(edit.by)} changed ConfigMap {fields.name(edit.config_map)}, pods of {workload.ref} started "
         f"with it, and alert {alert.name} began {minutes} min later{why}",
         evidence=[*words, *_cited(edit), citing.of_alert(alert)],
-        facts={"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)},
+        facts=edit.facts,
         about=[reference(edit.config_map), *suffering],
     )
 
@@ -122,7 +122,7 @@ def _failing_since(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator
             summary=f"since {workload.ref} was restarted with ConfigMap {fields.name(edit.config_map)} as "
             f"{tool(edit.by)} changed it, {fails.share:.0%} of what it logs are failures",
             evidence=[*fails.said, *_cited(edit)],
-            facts={"changedBy": tool(edit.by), "changedKeys": ", ".join(edit.keys)},
+            facts=edit.facts,
         )
         yield replace(finding, coincides=True)
 

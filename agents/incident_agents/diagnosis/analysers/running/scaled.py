@@ -11,7 +11,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question
 from incident_agents.diagnosis.symptoms.alerts import alerted, of_scraping
 from incident_agents.diagnosis.symptoms.callees import feeders
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.symptoms.failure_rate import fails_since
 from incident_agents.diagnosis.symptoms.last_change import SOON
 from incident_agents.diagnosis.symptoms.presumed_callers import followed_by, presumed_callers
 from incident_agents.diagnosis.symptoms.suffering import suffers
@@ -72,8 +72,8 @@ def _finding(case: Case, workload: Workload) -> Finding:
     missing += presumed
     told = {"missedBy": missing[0].short if missing else "", "plannedWork": _planned_work(case, workload)}
     starved = _starved(case, workload, events)
-    confidence = 92 if quotes else 84 if needed else _PRESUMED if presumed else _NOBODY_ASKS
-    confidence = max(confidence, _LIKELY if missed or starved else 0)
+    least = _LIKELY if missed or starved else _NOBODY_ASKS
+    confidence = 92 if quotes else 84 if needed else _PRESUMED if presumed else least
     who = ", ".join(sorted({w.ref for w, _ in quotes} | {w.ref for w in callers})[:3])
     tail = f"; {who} calls it" if who else followed_by(presumed)
     tail += f"; messages pile up at {', '.join(waiting)}, which it takes them from" if waiting else ""
@@ -106,8 +106,9 @@ def _finding(case: Case, workload: Workload) -> Finding:
 def _starved(case: Case, worker: Workload, events: Sequence[Object]) -> Workload | None:
     """Nobody calls a worker: who uses the same queue, and has been failing since it was stopped, misses it."""
     at = fields.parse_moment(event_time(events[0])) if events else None
-    sharing = (w for w in case.workloads if at is not None and worker.ref in feeders(case, w))
-    return next((w for w in sharing if at and (fails := failing(case, w)) and fails.began_after(at, SOON)), None)
+    if at is None:
+        return None
+    return next((w for w in case.workloads if fails_since(case, w, at, SOON) and worker.ref in feeders(case, w)), None)
 
 
 def _planned_work(case: Case, workload: Workload) -> str:

@@ -304,8 +304,8 @@ def _finding(case: Case, heard: _Heard, service: Object | None, store: Workload 
     said = _OWN_POOL.format(name) if alone else f"{name} {_SAY[heard.cause]}"
     changed = rotated(case, workload, [citation.ref for citation, _ in heard.said]) if refused else None
     tail = f"; {changed.name} was changed after it had started, and is read at the start alone" if changed else ""
-    stores = [store] if store is not None else [case.by_ref[ref] for ref in sorted(calls(case)[workload.ref])]
-    read = (read_anew(case, workload, one) for one in stores if refused and sick and changed is None)
+    asked = [store] if store is not None else [case.by_ref[ref] for ref in sorted(calls(case)[workload.ref])]
+    read = (read_anew(case, workload, one) for one in asked if refused and sick and changed is None)
     anew = next(filter(None, read), None)
     if anew is not None:
         changed, tail = anew, f"; {anew.name} was probably changed: it has read that at its start, and {name} since"
