@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import asdict, dataclass, field
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -62,9 +62,15 @@ def _read(folder: Path) -> Outage:
     try:
         told = yaml.safe_load((folder / "expected.yaml").read_text())
         says = tuple(tuple(map(str, group)) for group in told["says"])
-        return Outage(folder, told["title"], told["right"], tuple(told.get("never") or ()), says)
+        return Outage(folder, told["title"], told["right"], tuple(_fields(told.get("never") or ())), says)
     except (yaml.YAMLError, KeyError, TypeError) as error:
         raise Failure(f"{folder / 'expected.yaml'} needs title, right and says (a list of lists): {error!r}") from error
+
+
+def _fields(never: Iterable[str | dict[str, str]]) -> Iterator[str]:
+    """Without quotation marks YAML takes ``deployment/web: spec.replicas`` for a mapping."""
+    for kept in never:
+        yield from (f"{where}: {path}" for where, path in kept.items()) if isinstance(kept, dict) else (kept,)
 
 
 def values(kept: str, objects: Sequence[Json]) -> dict[str, object]:

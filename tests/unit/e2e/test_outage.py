@@ -97,3 +97,8 @@ def test_an_effect_is_over_with_its_cause() -> None:
     cause = incident("The image of web is missing")
     assert Played(outage("people"), incidents=[cause, effect]).result == "handed over"
     assert Played(outage("people"), incidents=[cause, {**effect, "status": {}}]).result == "left"
+
+
+def test_a_field_that_nobody_may_change_needs_no_quotation_marks(tmp_path: Path) -> None:
+    (found,) = find(written(tmp_path, EXPECTED.replace("'", "")))
+    assert found.never == ("deployment/db: spec",)
