@@ -112,6 +112,11 @@ class Topology:
         kind = kinds.kind_of(fields.text(ref, "apiVersion") or "apps/v1", fields.text(ref, "kind"))
         return self.find(kind, fields.namespace(hpa), fields.text(ref, "name")) if kind is not None else None
 
+    def autoscalers(self, workload: Object) -> list[Object]:
+        """The HPAs that scale it."""
+        known = self._objects.get(kinds.HORIZONTAL_POD_AUTOSCALER.resource, ())
+        return [hpa for hpa in known if self.scale_target(hpa) is workload]
+
     @cached_property
     def _by_name(self) -> dict[tuple[str, str, str], Object]:
         return {

@@ -22,7 +22,6 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.quantity import format_cpu
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.series import Points, changes, inline, latest
 from incident_commander.ports import Object
 
@@ -170,7 +169,7 @@ def _more_replicas(case: Case, workload: Workload, container: str, factor: Decim
     cut = workload.recent_release and "resources" in workload.changed(container)
     if cut or fields.text(workload.object, "spec", "strategy", "type") == "Recreate":
         return {}
-    if not all_read(case.evidence, kinds.HORIZONTAL_POD_AUTOSCALER) or _scaled(case, workload):
+    if not all_read(case.evidence, kinds.HORIZONTAL_POD_AUTOSCALER) or case.topology.autoscalers(workload.object):
         return {}
     ratios = {
         series.labels.get("pod"): latest(series.points, case.now.timestamp(), _RECENT_POINTS)
@@ -180,12 +179,6 @@ def _more_replicas(case: Case, workload: Workload, container: str, factor: Decim
     if any(not pods.ready(pod) or (ratios.get(fields.name(pod)) or 0) < _NOTABLE for pod in workload.pods):
         return {}
     return {"replicas": str(desired), "suggestedReplicas": str(ceil(desired * factor))}
-
-
-def _scaled(case: Case, workload: Workload) -> bool:
-    """Whether an autoscaler controls it."""
-    scaled = (case.topology.scale_target(hpa) for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER))
-    return any(found is not None and reference(found) == workload.ref for found in scaled)
 
 
 def _factor(ratio: float) -> Decimal:

@@ -13,7 +13,6 @@ from incident_agents.diagnosis.symptoms.planned_work import planned_work
 from incident_agents.diagnosis.symptoms.presumed_callers import naming_callers, presumed_callers
 from incident_agents.diagnosis.topology.calls import above, below, calls
 from incident_agents.diagnosis.workload import Workload
-from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing
 from incident_commander.evidence.logs.gist import gist
@@ -28,10 +27,9 @@ _NO_CONNECTION = phrases("TooManyConnections")
 
 def rescaled(case: Case) -> Iterator[Finding]:
     """One finding for each that no autoscaler has, where somebody suffers since for whom nothing else has changed."""
-    scaled = [case.topology.scale_target(hpa) for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER)]
     for workload in case.workloads if case.evidence.versions else ():
         change = rescaling(case.evidence, workload.object)
-        if change is None or workload.maker is not None or workload.object in scaled:
+        if change is None or workload.maker is not None or case.topology.autoscalers(workload.object):
             continue
         near = _in_need(case, workload, change) if change.after < change.before else _rivals(case, workload)
         hurt = [one for one in near if suffers_since(case, one, change.at) and _is_calm(case, one, workload)]

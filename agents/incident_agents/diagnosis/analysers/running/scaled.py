@@ -84,11 +84,10 @@ def _finding(case: Case, workload: Workload) -> Finding:
     tail += f"; alert {alerts[0]} fires about it" if alerts else ""
     if any("downscaler" in key for key in fields.strings(workload.object, "metadata", "annotations")):
         tail += "; a downscaler did that, by its hours (annotations downscaler/uptime, downscaler/exclude)"
-    for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER) if services else ():
-        if case.topology.scale_target(hpa) is workload.object:
-            # https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#implicit-maintenance-mode-deactivation
-            least = fields.integer(hpa, "spec", "minReplicas") or 1
-            tail += f"; its HPA does nothing at zero: scale it to {least}, and the HPA takes over"
+    for hpa in case.topology.autoscalers(workload.object) if services else ():
+        # https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#implicit-maintenance-mode-deactivation
+        least = fields.integer(hpa, "spec", "minReplicas") or 1
+        tail += f"; its HPA does nothing at zero: scale it to {least}, and the HPA takes over"
     return Finding(
         cause=Cause.SCALED_TO_ZERO,
         object=workload.target,
