@@ -38,6 +38,7 @@ class Folder:
 
     def __init__(self, root: Path, bounds: Bounds | None = None) -> None:
         self._root = root
+        self._real = root.resolve()
         self._bounds = bounds or Bounds()
         self._bytes = 0
         self._entries = 0
@@ -138,7 +139,7 @@ class Folder:
         if os.path.isabs(path) or ".." in path.split("/"):
             raise Broken(f"{path}: leads out of the bundle")
         try:
-            if not (self._root / path).resolve().is_relative_to(self._root.resolve()):
+            if not (self._root / path).resolve().is_relative_to(self._real):
                 raise Broken(f"{path}: leads out of the bundle")
             file = os.fdopen(os.open(self._root / path, _FLAGS), "rb")
         except FileNotFoundError as error:
