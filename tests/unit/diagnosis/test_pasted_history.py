@@ -65,3 +65,15 @@ def test_a_database_that_refuses_one_row_is_well(line: str) -> None:
 
 def test_rows_that_are_often_written_twice_are_the_matter_of_the_client() -> None:
     assert "upsert" in diagnosed(logged(*[TWICE] * 5)).hypotheses[0].facts["remedy"]
+
+
+def refused_login(at: str) -> str:
+    return f"""$ kubectl logs books-0
+2026-12-22 {at}.000 UTC [811] FATAL:  password authentication failed for user "ada"
+2026-12-22 15:55:00.000 UTC [27] LOG:  checkpoint starting: time
+"""
+
+
+def test_a_refused_login_counts_unless_the_log_goes_on_for_hours_without_another() -> None:
+    assert diagnosed(refused_login("11:00:00")).hypotheses[0].cause is Cause.UNKNOWN
+    assert "password authentication failed" in diagnosed(refused_login("15:54:00")).hypotheses[0].summary

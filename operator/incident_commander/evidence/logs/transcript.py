@@ -144,6 +144,11 @@ class Listened:
             return 1.0 if at_once or place >= self._last_record else (place + 1) / len(self.log.lines)
         return min(1.0, max(0.0, 1 - (ends - at) / min(span, _WINDOW)))
 
+    def goes_on(self, place: int) -> timedelta:
+        """For how long the log goes on after a line; not at all, where it has no times."""
+        at = self.told_at(place)
+        return self._ends - at if self._ends is not None and at is not None else timedelta(0)
+
     def pace(self, places: Sequence[int]) -> tuple[float, float]:
         """How often something is said each hour: before the last half-hour of the log, and in it.
 

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.custom.reconcile_errors import subject
 from incident_agents.diagnosis.case import Case
@@ -25,6 +26,7 @@ from incident_commander.ports import Object
 
 _SURE, _PERHAPS = 70, 60
 """Where it says what is wrong; where programs that go on say so as well."""
+_LONG = timedelta(hours=1)
 _HEADLINE = 200
 """Characters of what it says that a summary has room for."""
 
@@ -41,8 +43,17 @@ def shown_logs(case: Case) -> Iterator[Finding]:
                     continue
                 why = exit_reason(case, pod, container.name, _HEADLINE)
                 error = why.error if why is not None else None
-                if why is not None and error is not None and (error.quiet or not _calm(why)):
+                if why is None or error is None or _outlived(case, workload, error):
+                    continue
+                if error.quiet or not _calm(why):
                     yield _finding(workload, pod, container.name, why, error)
+
+
+def _outlived(case: Case, workload: Workload, error: KnownError) -> bool:
+    """Whether it is a mishap of every day, after which the log goes on for long without it."""
+    logs = case.listen_to(workload) if error.everyday else ()
+    after = [listened.goes_on(remark.last) for listened in logs for remark in listened.heard(error.phrases)]
+    return min(after, default=timedelta(0)) > _LONG
 
 
 def _calm(why: ExitReason) -> bool:
