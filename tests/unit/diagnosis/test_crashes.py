@@ -73,6 +73,7 @@ def test_the_summary_quotes_a_complaint_without_a_level(line: str) -> None:
     ("line", "said"),
     [
         ("FATAL: already running, see /run/web/web.pid", "a new one has an empty /run/web"),
+        ("ln: failed to create symbolic link '/run/web/tool': File exists", "a new one has an empty /run/web"),
         ("FATAL: already running, see /data/web.pid", "Delete the lock file /data/web.pid from claim d"),
         ("FATAL /data/.lock exists: in use by web-7f9c, refusing to start", "Delete the lock file /data/.lock"),
         ("FATAL /data/LOCK: already held by process 1: resource temporarily unavailable", "Only one process may"),

@@ -89,3 +89,28 @@ def test_the_reason_of_the_end_stands_in_the_headline_with_what_to_do(name: str)
 def test_who_is_called_reads_which_database_or_limit_it_is_about() -> None:
     assert ended("ERROR Could not acquire change log lock.").facts["dependency"] == "its database"
     assert ended("ERROR max virtual memory areas vm.max_map_count [1] is too low").facts["resource"] == "memoryMaps"
+
+
+@pytest.mark.parametrize(
+    ("code", "name", "helps"),
+    [
+        (132, "SIGILL", "CPU"),
+        (135, "SIGBUS", "/dev/shm"),
+        (139, "SIGSEGV", "native library"),
+        (159, "SIGSYS", "seccomp"),
+    ],
+)
+def test_a_signal_that_ends_a_silent_program_is_named_with_what_helps(code: int, name: str, helps: str) -> None:
+    top = ended("INFO listening on :8080", code)
+    assert f"ended by {name}" in top.summary
+    assert "listening on :8080" in top.summary
+    assert helps in top.facts["remedy"]
+
+
+def test_what_a_program_says_counts_more_than_the_signal_that_ended_it() -> None:
+    assert "SIGSEGV" not in ended("FATAL unknown flag: --fast", 139).summary
+
+
+def test_a_member_whose_address_another_had_keeps_its_volume() -> None:
+    top = ended("RuntimeException: A node with address /10.0.3.7:7000 already exists, cancelling join.")
+    assert "emptying its volume" in top.facts["avoid"]

@@ -14,7 +14,8 @@ from incident_commander.intake.target import suggested_owners
 from incident_commander.ports import Object
 
 _TAKEN = re.compile(
-    r"\block(?:ed)?\b|already (?:running|in use|started|exists)|\bpid ?file\b|\.(?:pid|lock)\b", re.IGNORECASE
+    r"\block(?:ed)?\b|already (?:running|in use|started|exists)|\bpid ?file\b|\.(?:pid|lock)\b|: file exists\b",
+    re.IGNORECASE,
 )
 _DAMAGED = re.compile(
     r"corrupt|\bdamaged\b|\bmalformed\b|\bchecksum|\bcrc\b|\btruncated\b|unexpected (?:end of|EOF)|bad magic",

@@ -60,6 +60,8 @@ _HOOK = (
     "which may not be ready yet."
 )
 _VERSION = re.compile(r"(:[\w.-]+)?(@sha256:\w+)?$")
+_SIGNALS = {132: "SIGILL", 135: "SIGBUS", 139: "SIGSEGV", 159: "SIGSYS"}
+"""By exit code, as Linux numbers them on x86 and ARM."""
 _HEADLINE = 200
 """Characters of what it said last that a summary has room for."""
 
@@ -194,10 +196,7 @@ def _finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Finding:
     elif hooked:
         facts["remedy"] = _HOOK
     elif why is None:
-        facts |= {
-            "remedy": _ends_well(worst.container) if worst.code == 0 else "",
-            **(told.advice if (told := _told(worst)) is not None else {}),
-        }
+        facts |= _unsaid_advice(worst, back=goes_back and workload.served is not None)
     elif goes_back and workload.served is not None:
         facts["lasting"] = why.advice.get("remedy", "")
     else:
@@ -260,6 +259,14 @@ def _finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Finding:
     return replace(finding, settled=settled)
 
 
+def _unsaid_advice(crash: _Crash, *, back: bool) -> dict[str, str]:
+    """For one that gave no reason. ``back``: going back comes first, as against what a program says itself."""
+    advice = told.advice if (told := _told(crash)) is not None else {}
+    if back and crash.code in _SIGNALS:
+        return {"lasting": advice.get("remedy", "")}
+    return {"remedy": _ends_well(crash.container) if crash.code == 0 else "", **advice}
+
+
 _LIMITED = re.compile(
     r"(?:^|\s)(?:-n|--?(?:num|max)[-_](?:runs?|jobs?|time|requests)|--once|--stop-when-empty)(?:[= ]\d+)?(?=\s|$)"
 )
@@ -284,18 +291,21 @@ def _only_node(workload: Workload, sick: list[Object]) -> str:
 def _without_complaint(crash: _Crash, first: Citation) -> str:
     if crash.code == 0:
         return ": its command ends by itself"
+    last = f", and said last: {gist(first.value, _HEADLINE)}" if first.kind is CitationKind.LOG else ""
     if (told := _told(crash)) is not None:
-        return f": {gist(crash.message, _HEADLINE, about=told.said.re)}{told.meaning}"
+        words = f": {gist(told.said.string, _HEADLINE, about=told.said.re)}{told.meaning}"
+        return words + last if crash.code in _SIGNALS else words
     if (refused := _CANNOT_START.search(crash.message)) is not None:
         return f": {gist(crash.message, _HEADLINE, about=refused.re)}"
-    return f", and said last: {gist(first.value, _HEADLINE)}" if first.kind is CitationKind.LOG else ""
+    return last
 
 
 def _told(crash: _Crash) -> known_errors.Told | None:
-    """What the kubelet's words mean; of who cannot be started they are the runtime's, about its command."""
-    if not _cannot_start(crash.code, crash.reason, crash.message):
-        return known_errors.told_by_product(crash.message)
-    return known_errors.first_of(known_errors.possible_in(crash.message.lower()), crash.message)
+    """What the kubelet's words mean, or a signal; of who cannot be started they are the runtime's, about a command."""
+    words = f"ended by {_SIGNALS[crash.code]}" if crash.code in _SIGNALS else crash.message
+    if crash.code not in _SIGNALS and not _cannot_start(crash.code, crash.reason, words):
+        return known_errors.told_by_product(words)
+    return known_errors.first_of(known_errors.possible_in(words.lower()), words)
 
 
 def _cause(case: Case, crash: _Crash, why: ExitReason | None) -> Cause:
