@@ -105,8 +105,12 @@ def _all(evidence: Evidence) -> Iterator[Change]:
 def _rollouts(workload: Object, known: list[Revision]) -> Iterator[Change]:
     for newer, older in pairwise(known):
         if newer.since is not None:
-            diff = ", ".join(differences(older.template, newer.template)) or "the same template"
-            yield Change(newer.since, reference(workload), f"rolled out revision {newer.number}: {diff}")
+            said = f"rolled out revision {newer.number}" if newer.number else "rolled out a new revision"
+            if fields.items(older.template, "spec", "containers") and fields.items(
+                newer.template, "spec", "containers"
+            ):
+                said += f": {', '.join(differences(older.template, newer.template)) or 'the same template'}"
+            yield Change(newer.since, reference(workload), said)
     if known and known[-1].since is not None and len(known) == 1:
         number = known[-1].number
         said = f"rolled out revision {number}, the only one seen" if number > 1 else f"first revision {number}"

@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import re
 from collections.abc import Container, Iterable, Iterator
+from datetime import datetime
 from typing import Any
 
+from incident_commander.adapters.bundle.pasted.times import stamp
 from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.evidence import fields, pods
@@ -89,8 +91,22 @@ def named_owners(all_pods: Iterable[Object]) -> Iterator[tuple[Kind, Object]]:
     for pod in all_pods:
         for kind, owner in _above(pod):
             found.setdefault((kind, fields.namespace(owner), fields.name(owner)), (owner, []))[1].append(pod)
+    sets = [(owner, own) for (kind, _, _), (owner, own) in found.items() if kind is kinds.REPLICA_SET]
+    _date_rollouts(sets)
     for (kind, _, _), (owner, own) in found.items():
         yield kind, owner | (_counted(own) if kind in _REPLICATED else {})
+
+
+def _date_rollouts(sets: Iterable[tuple[Object, list[Object]]]) -> None:
+    """Two ReplicaSets of a Deployment have pods only amid a rollout: each is taken to be as old as its oldest pod."""
+    dated: dict[tuple[str, str], list[tuple[Object, datetime]]] = {}
+    for replicas, own in sets:
+        born = [at for pod in own if not pods.finished(pod) and (at := fields.created(pod)) is not None]
+        if born and (above := controller(replicas)) is not None:
+            dated.setdefault((fields.namespace(replicas), above.name), []).append((replicas, min(born)))
+    for together in dated.values():
+        for replicas, at in together if len(together) > 1 else ():
+            replicas["metadata"]["creationTimestamp"] = stamp(at)
 
 
 def _above(pod: Object) -> Iterator[tuple[Kind, Object]]:
