@@ -203,7 +203,11 @@ class DiagnosisReport(_Part):
     clues: list[Evidence]
     """Where a person would go on when no cause is named."""
     do: str = ""
-    """What to do about what stands out among them. Empty where a cause is named, or nothing stands out."""
+    """What to do about the first hypothesis; without one, about what stands out among the clues."""
+    avoid: str = ""
+    """What not to do about the first hypothesis."""
+    who: str = ""
+    """Who can mend it."""
     ruled_out: list[Question]
     """What was looked for in evidence that could have shown it."""
     not_examined: list[Question]
@@ -222,15 +226,19 @@ class DiagnosisReport(_Part):
 
 def document(report: Report) -> DiagnosisReport:
     """A report for scripts."""
+    causes = [_root(r) for r in report.roots]
+    lead = report.lead.next_step.words if report.lead is not None else ""
     return DiagnosisReport(
         subject=report.subject,
         captured_at=report.captured_at,
         verdict=report.verdict,
         headline=report.headline,
-        hypotheses=[_root(r) for r in report.roots],
+        hypotheses=causes,
         suspicions=[_cause(h) for h in report.suspicions],
         clues=_evidence(report.clues),
-        do=report.lead.next_step.words if report.lead is not None else "",
+        do=causes[0].do if causes else lead,
+        avoid=causes[0].avoid if causes else "",
+        who=causes[0].who if causes else "",
         ruled_out=[_question(e) for e in report.ruled_out if e.answered],
         not_examined=[_question(e) for e in report.ruled_out if not e.answered],
         gaps=list(report.not_seen),

@@ -38,7 +38,7 @@ def avoided(hypothesis: Hypothesis) -> str:
 
 
 def mender(hypothesis: Hypothesis, case: Case) -> str:
-    """Who can do what helps: by the cause, else the team that the object or its namespace names."""
+    """Who can do what helps: by the cause, else the team that the object, its pods or its namespace name."""
     by_cause = _expanded(hypothesis.cause.record.advice.who, values_of(Incident(), hypothesis))
     about = hypothesis.object
     if hypothesis.facts.get("resource") in _SYSCTLS:
@@ -50,7 +50,8 @@ def mender(hypothesis: Hypothesis, case: Case) -> str:
 
 def _team(about: TargetRef, case: Case) -> str:
     place = case.find(kinds.NAMESPACE, "", about.namespace) if about.namespace else None
-    named = [team for obj in (case.object_of(about), place) if obj is not None for team in teams(obj)]
+    own = case.by_ref[str(about)].living[:1] if str(about) in case.by_ref else ()
+    named = [team for obj in (case.object_of(about), *own, place) if obj is not None for team in teams(obj)]
     return f"{named[0]}, who own {about}" if named else ""
 
 
