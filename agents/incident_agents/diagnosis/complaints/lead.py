@@ -31,6 +31,8 @@ _ROW_TWICE = re.compile(
     r"(?:failed|violated)",
     re.IGNORECASE,
 )
+_OBJECTS = re.compile(r"\brefus(?:es?|ing) to (?:start|run|boot|continue|proceed|load|serve)\b", re.IGNORECASE)
+"""The program itself refuses: nobody else has to allow it anything."""
 _OF_SESSIONS = re.compile(
     r"violates (?:foreign key|not-null|check) constraint|canceling (?:autovacuum task|statement due to user request)"
     r"|terminating connection due to idle|could not (?:receive data from|send data to) client"
@@ -101,6 +103,8 @@ def remedy(case: Case, complaint: Complaint) -> str:
     workload = case.by_ref.get(str(complaint.about))
     if _ROW_TWICE.search(complaint.words):
         helps = "A client writes a row that is there already; if that is not meant, have it check first, or upsert"
+    elif helps == _HELPS["refusal"] and _OBJECTS.search(complaint.words):
+        helps = "Correct what it objects to"
     elif "taken" in told and workload is not None and len(workload.living) > 1:
         helps = f"Scale {workload.short} to one replica, or give each replica its own: {len(workload.living)} share one"
     known = setting(case, workload, complaint.words) if workload is not None else ""

@@ -33,7 +33,7 @@ def next_step(hypothesis: Hypothesis) -> NextStep | None:
         words, colon, command = text.partition(_COMMAND)
         try:
             said = expand(words, values)
-            if text is GO_BACK:
+            if text in (GO_BACK, _UNNUMBERED):
                 said += _afterwards(hypothesis, values)
             quoted = {name: shlex.quote(value) for name, value in values.items()}
             return NextStep(said, f"kubectl {expand(command, quoted)}") if colon else NextStep(said)
@@ -72,11 +72,12 @@ def _texts(hypothesis: Hypothesis) -> Iterator[str]:
 def _near_miss(hypothesis: Hypothesis) -> dict[str, str]:
     """Who has labels that are nearly what a Service selects, and which, where the evidence has them."""
     for cited in hypothesis.evidence:
-        if cited.path == "spec.template.metadata.labels":
+        if cited.path.endswith("metadata.labels"):
             kind, name = cited.ref.split("/")[0], cited.ref.split("/")[-1]
             try:
-                labels = ",".join(f"{key}={value}" for key, value in sorted(json.loads(cited.value).items()))
+                told = sorted(json.loads(cited.value).items())
             except (ValueError, AttributeError):
                 continue
+            labels = ",".join(f"{key}={value}" for key, value in told if key != "pod-template-hash")
             return {"facts.near": f"{kind} {name} has {labels}"}
     return {}

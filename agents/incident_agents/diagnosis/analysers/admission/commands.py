@@ -42,7 +42,7 @@ def refused(case: Case) -> Iterator[Finding]:
         if (known := _told(case, line)) is not None:
             first.setdefault(known.error.name, (known, line, cite))
     for told, line, cite in first.values():
-        if told.error.unless in first:
+        if told.error.unless in first or _is_state(case, told):
             continue
         cause, words = Cause.ADMISSION_REFUSED, f"{told.error.system} was refused"
         if told.error.system not in _COMMANDS:
@@ -58,6 +58,13 @@ def refused(case: Case) -> Iterator[Finding]:
             facts={fact: text for fact, text in told.advice.items() if fact in KNOWN[cause]},
             about=frozenset({str(about)} if about is not None else ()),
         )
+
+
+def _is_state(case: Case, told: Told) -> bool:
+    """Whether a release of Helm says the same in its conditions: then the finding is about that one."""
+    objects = (one for some in case.evidence.objects.values() for one in some if one.get("kind") == "Release")
+    said = (fields.text(found, "message") for one in objects for found in fields.items(one, "status", "conditions"))
+    return any(map(told.error.phrases.search, said))
 
 
 def _told(case: Case, line: str) -> Told | None:

@@ -166,7 +166,7 @@ def _finding(case: Case, node: Object, error: KnownError, cited: list[Citation])
 
 def _facts(error: KnownError, node: str) -> dict[str, str]:
     """What is known of it; ``node`` is empty where nobody names it."""
-    remedy = error.remedy.replace("{node}", node or "that node")
+    remedy = error.remedy.replace("node:{node}", f"node:{node or 'NODE'}").replace("{node}", node or "that node")
     facts = {"node": node, "reason": error.name, "remedy": remedy}
     short = "Disk" if "disk" in error.words else "PID" if "process numbers" in error.words else "Memory"
     return facts | {"resource": error.resource, "avoid": error.avoid, "condition": f"{short}Pressure"}

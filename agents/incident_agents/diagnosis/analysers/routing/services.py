@@ -80,6 +80,8 @@ def _selects_nothing(case: Case, service: Object, selector: dict[str, str]) -> I
     evidence = [citing.of_object(service, "spec.selector"), *endpoints.cited(case, service)]
     if near is not None:
         evidence.append(citing.of_object(near.object, "spec.template.metadata.labels"))
+        # Of a paste the workload may be no more than a guess from its pods.
+        evidence += [citing.of_object(pod, "metadata.labels") for pod in near.living[:1] if case.evidence.pasted]
     callers = [caller for caller, _ in complaints(case, service)]
     meant_so = near is not None and (instead is not None or not _reached_otherwise(case, service, near))
     # An operator makes its Services first, and their pods when it gets there.
