@@ -122,7 +122,7 @@ spec:
                     type: string
                     enum: [PreviousRevisionExists, PreviousRevisionWasHealthy, EarlierRevisionServed, RecentRollout, OtherReplicasHealthy,
                       OwnedByController, OwnPoolEmpty, ConfigReadAtStart, ConfigChangedSinceStart, FilesGoWithPod, OnlyScratchFiles,
-                      PodOfOldRevision, MissedByCallers, LimitOfProcess]
+                      PodOfOldRevision, MissedByCallers, LimitOfProcess, RerunAllowed]
                 steps:
                   description: What is done, in order. Escalate can only be the last one.
                   type: array

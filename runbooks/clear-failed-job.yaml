@@ -4,14 +4,16 @@ metadata:
   name: clear-failed-job
 spec:
   description: >-
-    Deletes a Job that has failed for good, or is stuck, so that it holds nothing up, and calls people: that the alert
-    ends with the Job does not mean that its work was done. Its pods' logs go with it; the diagnosis keeps what it cited.
+    Deletes a Job that has failed for good, or is stuck, and calls people: that the alert ends with the Job does not mean
+    that its work was done. Only one that may run twice: its pods' logs go with it, which tell how far it came, and
+    whoever applied it may make it anew.
   match:
     causes: [JobFailed]
     kinds: [Job]
     # That it failed for good is a fact; why, which is what the rest of the confidence is about, is for people.
     minConfidence: 75
   priority: 100
+  preconditions: [RerunAllowed]
   steps:
     - name: delete
       action: DeleteJob

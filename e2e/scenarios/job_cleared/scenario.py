@@ -1,4 +1,4 @@
-"""A Job has failed, and the policy lets it go: deleted and handed over; a person has it made again, suspended."""
+"""A Job that may run twice has failed: deleted and handed over; a person has it made again, suspended."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ CORE = True
 
 async def play(stage: Stage) -> None:
     await stage.deploy()
-    job = f"/apis/batch/v1/namespaces/{stage.namespace}/jobs/migrate"
+    job = f"/apis/batch/v1/namespaces/{stage.namespace}/jobs/export"
     before = await stage.api.get(job)
     stage.broken("a Job that fails")
     name = await stage.incident()

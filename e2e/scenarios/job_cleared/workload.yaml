@@ -1,14 +1,14 @@
 apiVersion: batch/v1
 kind: Job
-metadata: {name: migrate, namespace: "${NAMESPACE}"}
+metadata: {name: export, namespace: "${NAMESPACE}", annotations: {incidentcommander.io/rerun: allowed}}
 spec:
   backoffLimit: 0
   template:
-    metadata: {labels: {app: migrate}}
+    metadata: {labels: {app: export}}
     spec:
       restartPolicy: Never
       containers:
-        - name: migrate
+        - name: export
           image: ${IMAGE}
           imagePullPolicy: IfNotPresent
           command: [sh, -c, "echo 'ERROR: column orders.total does not exist' >&2; exit 3"]

@@ -35,11 +35,7 @@ class RunJob(Action):
     def step(self, request: StepRequest) -> Step:
         """Refuses what is not rerunnable, or runs already and must not run beside itself."""
         cron_job = check(request)
-        if fields.text(cron_job, "metadata", "annotations", ANNOTATION_RERUN) != "allowed":
-            raise Refusal(
-                "NotRerunnable",
-                f"nobody says that {reference(cron_job)} may run twice; annotate it {ANNOTATION_RERUN}=allowed if so",
-            )
+        require_rerunnable(cron_job)
         policy = fields.text(cron_job, "spec", "concurrencyPolicy") or "Allow"
         active = fields.items(cron_job, "status", "active")
         if active and policy != "Allow":
@@ -53,6 +49,15 @@ class RunJob(Action):
             job,
             f"run {reference(cron_job)} once, now, as Job {job['metadata']['name']}",
             left="the Job and its pods are deleted; what it has done until then stays done",
+        )
+
+
+def require_rerunnable(work: Object) -> None:
+    """Raises ``Refusal`` (``NotRerunnable``) unless the owners of a Job or CronJob say that it may run twice."""
+    if fields.text(work, "metadata", "annotations", ANNOTATION_RERUN) != "allowed":
+        raise Refusal(
+            "NotRerunnable",
+            f"nobody says that {reference(work)} may run twice; annotate it {ANNOTATION_RERUN}=allowed if so",
         )
 
 

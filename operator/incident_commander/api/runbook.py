@@ -32,6 +32,7 @@ class Precondition(enum.StrEnum):
     POD_OF_OLD_REVISION = "PodOfOldRevision"
     MISSED_BY_CALLERS = "MissedByCallers"
     LIMIT_OF_PROCESS = "LimitOfProcess"
+    RERUN_ALLOWED = "RerunAllowed"
 
 
 class RunbookMatch(Model):

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 
 from incident_commander.actions.action import Situation
 from incident_commander.actions.rollback_rollout import pick
+from incident_commander.actions.run_job import require_rerunnable
 from incident_commander.api.causes import Cause
 from incident_commander.api.runbook import Precondition
 from incident_commander.api.statement import Hypothesis
@@ -142,4 +143,5 @@ _CHECKS: Mapping[Precondition, _Check] = {
     Precondition.POD_OF_OLD_REVISION: _pod_of_old_revision,
     Precondition.MISSED_BY_CALLERS: _missed,
     Precondition.LIMIT_OF_PROCESS: _limit_of_process,
+    Precondition.RERUN_ALLOWED: lambda _, situation: require_rerunnable(situation.target),
 }

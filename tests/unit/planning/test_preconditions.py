@@ -9,6 +9,8 @@ from incident_commander.actions.action import Situation
 from incident_commander.api.runbook import Precondition
 from incident_commander.errors import Refusal
 from incident_commander.planning.preconditions import require
+from incident_commander.planning.runbooks import builtin_runbooks
+from tests.unit.actions.jobs import job
 from tests.unit.actions.workloads import pod, replica_set, workload
 from tests.unit.planning.case import BAD, GOOD, deployment, hypothesis, situation
 
@@ -159,3 +161,11 @@ def test_replicas_come_back_only_for_a_caller_and_not_amid_planned_work(facts, e
 @pytest.mark.parametrize(("resource", "expected"), [("openFiles", None), ("threads", None), ("bodySize", "LimitStays")])
 def test_a_restart_gives_back_what_a_process_holds_and_lifts_no_other_limit(resource, expected):
     assert reason(Precondition.LIMIT_OF_PROCESS, situation(), resource=resource) == expected
+
+
+def test_a_failed_job_is_cleared_only_where_its_owners_say_that_it_may_run_twice() -> None:
+    (asked,) = next(one for one in builtin_runbooks() if one.metadata.name == "clear-failed-job").spec.preconditions
+    failed = job(condition="Failed")
+    assert reason(asked, Situation(target=failed)) == "NotRerunnable"
+    failed["metadata"]["annotations"]["incidentcommander.io/rerun"] = "allowed"
+    assert reason(asked, Situation(target=failed)) is None
