@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from itertools import pairwise
@@ -15,21 +16,22 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing
 from incident_commander.evidence.logs import Level
+from incident_commander.evidence.logs.heads import head_of
 from incident_commander.evidence.logs.levels import level_of
 from incident_commander.evidence.logs.transcript import Listened, Remark
 
 _REQUEST = re.compile(
     r"\b(?:GET|POST|PUT|PATCH|DELETE|HEAD)\b.{0,300}?[\s:=|\"](?P<after>[1-5]\d\d)(?![\w.-])"
-    r"|\bHTTP[ :=]{1,2}(?P<alone>[1-5]\d\d)(?![\w.-])"
+    r"|\b(?:HTTP[ :=]{1,2}|status=)(?P<alone>[1-5]\d\d)(?![\w.-])"
     r"|(?<![\w.-])(?<!\d[,:])(?P<before>[1-5]\d\d)\b[ |].{0,80}?\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) +\"?/"
 )
 """The status stands behind the path, or before the verb; there the milliseconds of a time (12:00:00,503) are none."""
-_VERBS = ("GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "HTTP")
+_VERBS = ("GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "HTTP", "status=")
 _FAILED = re.compile(r"(?<![\w=\"'-])(?<!\b0 )(?:failed(?::| with\b)|failed to |error: )", re.IGNORECASE)
 """How scripts, which have no levels, tell of it."""
 _CLOCK = re.compile(r".{0,30}?\d\d:\d\d:\d\d")
 """What begins a record."""
-_OFTEN, _MUCH = 10, 0.1
+_OFTEN, _IN_A_ROW, _MUCH = 10, 5, 0.1
 _PAUSE = timedelta(seconds=10)
 _UNTIL_NOW = 0.95
 """Stricter than ``NOW``: a gateway goes on reporting for minutes that somebody behind it was gone, and is well."""
@@ -64,7 +66,7 @@ def failing(case: Case, workload: Workload) -> Failing | None:
         for remark in listened.remarks:
             if probed is not None and probed.times.issuperset(map(listened.told_at, remark.places)):
                 continue
-            level = level_of(remark.line.encode("utf-8", "replace"))
+            level = _level(remark.line)
             request = _REQUEST.search(remark.line) if any(verb in remark.line for verb in _VERBS) else None
             if level is Level.UNKNOWN and request is None and " LOG:  " not in remark.line:  # PostgreSQL's INFO
                 if _CLOCK.match(remark.line) is None:
@@ -78,14 +80,30 @@ def failing(case: Case, workload: Workload) -> Failing | None:
                 own += max(listened.pace(remark.places))
                 said.append((remark, listened))
         hourly = max(hourly, own)
-    if failed < _OFTEN or failed < _MUCH * total:
+    if (failed < _OFTEN and not _ends_in(said)) or failed < _MUCH * total:
         return None
     said.sort(key=lambda one: -one[0].count)
     most, heard = said[0]
     if latest < _UNTIL_NOW and not _just_now(most, heard):
         return None
-    cited = tuple(citing.of_log(listened.log, remark.line) for remark, listened in said[:2])
+    # The line about a request tells that it failed; an error beside it tells why.
+    told = [said[0], *sorted(said[1:], key=lambda one: _level(one[0].line) < Level.ERROR)]
+    cited = tuple(citing.of_log(listened.log, remark.line) for remark, listened in told[:2])
     return Failing(failed / total, hourly, cited, _onset(most, heard), heard.begins)
+
+
+def _level(line: str) -> Level:
+    raw = line.encode("utf-8", "replace")
+    return head_of(raw).level if line.startswith("{") else level_of(raw)
+
+
+def _ends_in(said: Sequence[tuple[Remark, Listened]]) -> bool:
+    """Whether a log ends in nothing but failures: where few requests come, it takes long until they are many."""
+    for listened in {one for _, one in said}:
+        failures = {place for remark, one in said if one is listened for place in remark.places}
+        if failures.issuperset(range(len(listened.log.lines) - _IN_A_ROW, len(listened.log.lines))):
+            return True
+    return False
 
 
 def fails_since(case: Case, workload: Workload, at: datetime, within: timedelta) -> bool:
@@ -133,3 +151,12 @@ def first_failing(case: Case) -> tuple[Workload, Failing] | None:
     passed_on = frozenset[str]().union(*(called.get(ref, frozenset()) for ref in found))
     begin = [one for ref, one in found.items() if ref in passed_on and not called.get(ref)]
     return max(begin, key=lambda one: one[1].share, default=None)
+
+
+def deepest_failure(case: Case, caller: Workload) -> Citation | None:
+    """The words of who fails furthest down from it: those above only pass that on."""
+    known = calls(case)
+    chain = (case.by_ref[ref] for ref in sorted({caller.ref, *below(known, caller.ref)}))
+    found = [(len(below(known, one.ref)), own) for one in chain if (own := failing(case, one)) is not None]
+    said = min(found, key=lambda one: one[0])[1].said if found else ()
+    return max(said, key=lambda cited: _level(cited.value), default=None)

@@ -19,6 +19,7 @@ from incident_agents.diagnosis.symptoms.last_change import followed_by_alert
 from incident_agents.diagnosis.symptoms.log_matches import said
 from incident_agents.diagnosis.symptoms.store_errors import NOT_THERE
 from incident_agents.diagnosis.symptoms.suffering import felt
+from incident_agents.diagnosis.topology.calls import below, calls
 from incident_agents.diagnosis.topology.stores import kind_of
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -95,7 +96,8 @@ def _suspected(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Fin
         return
     minutes = max(1, round((alert.starts_at - edit.at).total_seconds() / 60))
     suffering = felt(case, workload)
-    loud = (found for one in (workload, *suffering) if (found := failing(case, one)) is not None)
+    nearest = sorted(suffering, key=lambda one: len(below(calls(case), one.ref)))
+    loud = (found for one in (workload, *nearest) if (found := failing(case, one)) is not None)
     words = [cited for found in loud for cited in found.said if level_in(cited.value) >= Level.ERROR][:1]
     why = "".join(f": {gist(cited.value, _SHORT)}" for cited in words)
     yield of_workload(
