@@ -7,6 +7,7 @@ from datetime import timedelta
 from itertools import takewhile
 from typing import Any
 
+from incident_agents.diagnosis.analysers.batch.aftermath import aftermath
 from incident_agents.diagnosis.analysers.batch.interruptions import interruption
 from incident_agents.diagnosis.analysers.batch.time_zones import by_another_clock
 from incident_agents.diagnosis.analysers.custom.ties import made_with
@@ -272,6 +273,8 @@ def _job(case: Case, job: Object) -> Finding | None:
     if (code := next(codes, None)) is not None:
         facts["exitCode"] = str(code)
     said, advice = _last_words(case, job)
+    if ended is None and (after := aftermath(case, job)) is not None:
+        said, evidence, advice = said + after.words, [*evidence, after.cited], advice | after.advice
     return of_object(
         Cause.JOB_FAILED,
         job,
