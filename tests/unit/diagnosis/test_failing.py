@@ -9,8 +9,9 @@ from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import target_of
-from tests.unit.diagnosis.builders import NOW, deployment, log, pending, replica_set, template, told
+from tests.unit.diagnosis.builders import NOW, ago, container, deployment, log, pending, replica_set, template, told
 from tests.unit.diagnosis.shop import shop, tier
+from tests.unit.diagnosis.test_jobs import job
 
 EXCEPTION = "ERROR handling GET /orders/17: NullPointerException: customer is null"
 ANSWER = 'INFO 10.244.1.7 "POST /orders HTTP/1.1" 500 12'
@@ -124,3 +125,38 @@ def test_a_placeholder_that_waits_is_said_to_wait_as_it_should() -> None:
     found = work_up(made.evidence(), None, NOW)
     assert found.verdict is Verdict.HEALTHY
     assert "Deployment/shop/spare waits as it should" in found.diagnosis.hypotheses[0].summary
+
+
+def timed(*lines: str) -> list[str]:
+    """One every ten seconds, until now."""
+    return [f"{ago(seconds=10 * (len(lines) - n))} {line}" for n, line in enumerate(lines)]
+
+
+@pytest.mark.parametrize("failure", [ANSWER, "till 2 -> status=500 took=0.04"])
+@pytest.mark.parametrize(("last", "fails"), [(5, True), (3, False)])
+def test_a_quiet_log_that_ends_in_five_failures_is_not_that_of_a_healthy_program(failure, last, fails):
+    made = shop()
+    made.logs.append(log(made.pods["orders"], *timed(*[SERVED] * 10, *[failure] * last), container="orders"))
+    assert (work_up(made.evidence(), None, NOW).verdict is not Verdict.HEALTHY) is fails
+
+
+@pytest.mark.parametrize(("began", "told_of"), [(4, True), (1, False)], ids=["before the failures", "amid them"])
+def test_a_job_that_broke_off_is_told_with_who_fails_since(began, told_of):
+    made, broken = shop(), job("rollover", None, failed=True, minutes=began - 0.5)
+    broken["status"]["startTime"] = ago(minutes=began)
+    address = [{"name": "DB_HOST", "value": "db"}]
+    broken["spec"]["template"] = template("rollover", container("rollover", env=address))
+    made.more.append(broken)
+    made.logs.append(log(made.pods["orders"], *timed(*[SERVED] * 30, *[EXCEPTION] * 20), container="orders"))
+    found = work_up(made.evidence(), None, NOW).diagnosis.hypotheses
+    top = next(one for one in found if one.cause is Cause.JOB_FAILED)
+    assert ("fails since it ran" in top.summary and "customer is null" in top.summary) is told_of
+    assert top.facts.get("remedy", "").startswith("Finish or take back") is told_of
+
+
+def test_a_pool_that_empties_right_after_a_release_is_told_with_that_release() -> None:
+    empty = "ERROR TimeoutError: QueuePool limit of size 5 overflow 2 reached, connection timed out, timeout 3.00"
+    new, old = (logs(empty, one_in=2, rolled_out=one).diagnosis.hypotheses[0] for one in (True, False))
+    assert new.cause is old.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED
+    assert "newest revision" in new.summary
+    assert "newest revision" not in old.summary

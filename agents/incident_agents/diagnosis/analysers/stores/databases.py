@@ -18,7 +18,7 @@ from incident_agents.diagnosis.analysers.stores.lagging import backlogs
 from incident_agents.diagnosis.analysers.stores.nightly_users import with_user
 from incident_agents.diagnosis.analysers.stores.rotated_credentials import read_anew, rotated, unread
 from incident_agents.diagnosis.case import Case, grouped, once
-from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload, or_undo
 from incident_agents.diagnosis.metrics.movements import movements
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_agents.diagnosis.symptoms.alerts import fires
@@ -322,7 +322,7 @@ def _finding(case: Case, heard: _Heard, service: Object | None, store: Workload 
     if heard.cause is Cause.DATABASE_LOCK_CONTENTION and heard.last >= LATELY and heard.count >= _OFTEN:
         confidence = max(confidence, _HELD_UP if store is not None and _holds_up(case, store) else 0)
     of_store = [service, *(p for p in store.living if not pods.ready(p))] if store is acted_on and store else []
-    return of_workload(
+    found = of_workload(
         heard.cause,
         acted_on,
         sick if acted_on is workload else [],
@@ -339,6 +339,15 @@ def _finding(case: Case, heard: _Heard, service: Object | None, store: Workload 
         # A pool empties where connections are not given back in time: whatever is wrong with the store explains it.
         depends_on=[store] if heard.kind == POOL else [],
     )
+    return _with_release(found, workload) if alone else found
+
+
+def _with_release(found: Finding, workload: Workload) -> Finding:
+    """A pool that empties in a program that is new: a restart would only gain time."""
+    if not workload.recent_release or not workload.only_newest(list(workload.living)):
+        return found
+    told = replace(found, summary=f"{found.summary}; this is its newest revision, which came right before")
+    return or_undo(told, "See where the newest revision takes connections that it does not give back.", workload)
 
 
 def _unnamed(kind: str) -> str:
