@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from incident_agents.diagnosis.engine import diagnose
+from incident_agents.diagnosis.engine import diagnose, work_up
 from incident_agents.diagnosis.ranking import BAR, EQUAL
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import target_of
@@ -252,3 +252,20 @@ def test_an_unpaid_account_is_marked_as_nothing_that_the_cluster_mends(words, ou
     not_ready(made)
     made.logs = [log(made.pods["web"], *[f"ERROR the mailer answered {words}"] * 12)]
     assert ("outside" in made.diagnose().hypotheses[0].facts) is outside
+
+
+@pytest.mark.parametrize(("edited", "blamed"), [(True, "web"), (False, "orders")])
+def test_who_waits_in_vain_since_an_edit_of_his_own_settings_does_not_blame_whom_he_calls(edited, blamed):
+    made = with_edit(shop(), "ConfigMap", "web") if edited else shop()
+    late = "ERROR GET http://orders:8080/orders: context deadline exceeded"
+    made.logs = [log(made.pods["web"], *(f"{ago(seconds=n)} {late}" for n in range(400, 0, -5)))]
+    assert made.diagnose().hypotheses[0].object.name == blamed
+
+
+def test_of_a_changed_callee_its_own_error_is_quoted_and_not_that_its_caller_fails():
+    made = with_edit(shop(), "ConfigMap", "orders")
+    served = '{"level":30,"req":{"method":"POST","url":"/o"},"res":{"statusCode":500},"msg":"request completed"}'
+    own = [*['{"level":50,"msg":"no rate for zone 7"}'] * 9, *[served] * 10]
+    made.logs = [log(made.pods["web"], *requests(410)), log(made.pods["orders"], *own, container="orders")]
+    (found,) = work_up(made.evidence(), incident(), NOW).found["ready_callees"]
+    assert found.summary.endswith("no rate for zone 7")

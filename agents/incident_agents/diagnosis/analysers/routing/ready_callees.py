@@ -10,7 +10,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload, or_undo
 from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.symptoms.callees import ChangedCallee, changed_callees, unchanged_callees
-from incident_agents.diagnosis.symptoms.failure_rate import failing
+from incident_agents.diagnosis.symptoms.failure_rate import deepest_failure, failing
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.topology.callers import known_services
 from incident_agents.diagnosis.topology.calls import below, calls
@@ -73,13 +73,14 @@ def _of_changes(case: Case) -> Iterator[Finding]:
         called = callee.ref in below(calls(case), caller.ref)
         who = f"its caller {caller.short}" if called else f"{caller.short}, whose store it may feed,"
         weak = serves and not (said and change.edit and callee.ref in calls(case)[caller.ref])
+        quoted = said or deepest_failure(case, caller)
         finding = of_workload(
             Cause.CRASH_AFTER_ROLLOUT if released else Cause.CONFIGURATION_CHANGED,
             callee,
             confidence=BAR if weak else _EDITED if serves else _of_unready(case, heard=said is not None),
             summary=f"{callee.ref} is ready, but {who} fails since {what} at "
-            f"{change.at:%H:%M:%S} UTC" + (f": {gist(said.value, 200)}" if said else ""),
-            evidence=[said, cited] if said else [cited],
+            f"{change.at:%H:%M:%S} UTC" + (f": {gist(quoted.value, 200)}" if quoted else ""),
+            evidence=[quoted, cited] if quoted else [cited],
             facts={"avoid": f"a restart of {caller.name}: it would get the same answers"} | facts,
             about=[caller, *case.sick_of(caller)] if said and not weak else [],
         )

@@ -7,6 +7,8 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.finding import Finding, Needs, Question
+from incident_agents.diagnosis.symptoms.callees import is_unchanged
+from incident_agents.diagnosis.symptoms.config_edits import edited
 from incident_agents.diagnosis.symptoms.log_matches import is_everyday
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.stores import Callers, behind_service, complaining
@@ -66,6 +68,11 @@ def _always(case: Case, workload: Workload, said: list[Complaint]) -> bool:
     return is_everyday(case, workload, before, lately)
 
 
+def _brought_along(behind: Workload | None, callers: Callers) -> bool:
+    """Whether only those wait whose settings were just edited, for one that is as it was: a time-out, or new work."""
+    return behind is not None and is_unchanged(behind) and all(edited(caller) for caller, _ in callers.values())
+
+
 def _alone(case: Case, behind: Workload | None, said: list[Complaint]) -> str:
     """The one pod of several that gets all calls of gRPC: a Service shares out connections, and one carries them all.
 
@@ -94,7 +101,11 @@ def _finding(case: Case, service: Object, callers: Callers) -> Finding:
     return Finding(
         cause=Cause.DEPENDENCY_SLOW,
         object=behind.target if behind is not None else target_of(service),
-        confidence=84 if alone else 42 if everyday else 54 + (8 if len(callers) > 1 else 0),
+        confidence=84
+        if alone
+        else 42
+        if everyday or _brought_along(behind, callers)
+        else 54 + (8 if len(callers) > 1 else 0),
         summary=f"Service {fields.name(service)} is ready, but does not answer {', '.join(callers)} in time"
         + (f": all calls go to one pod ({alone}), since gRPC keeps one connection" if alone else ""),
         evidence=(*(citing.of_log(c.log, c.line) for c in said[:4]), *endpoints.cited(case, service)[:1]),
