@@ -77,6 +77,8 @@ _HOSTS = (
 """How hosts are written in lines in lower case, each with pieces of which every match holds one."""
 _NO_HOST = re.compile(r" on \d{1,3}(?:\.\d{1,3}){3}:53|\bhost:address=")
 """What reads like a host: the resolver that was asked, and a label of MariaDB's driver for Java."""
+_ROOT = re.compile(r"(\w\.[a-zA-Z]{2,63})\.(?=:\d|$)")
+"""The dot that makes a name absolute, by which people spare the search domains (RFC 1034, 3.1)."""
 _OWN_SIDE = re.compile(r"\S+:\d+->")
 _LOCAL = re.compile(r"localhost|127\.\d+\.\d+\.\d+|0\.0\.0\.0|::1")
 _SOURCE_FILE = re.compile(r".*\.(c|cc|cpp|cs|ex|go|h|java|js|jsx|kt|lua|mjs|php|pl|py|rb|rs|scala|swift|ts|tsx)")
@@ -128,6 +130,8 @@ def hosts(line: str) -> tuple[Address, ...]:
 def _hosts(line: str) -> tuple[Address, ...]:
     """Kept, because several analysers ask about the same lines."""
     text = _NO_HOST.sub("", line) if ":53" in line or "host:address=" in line else line
+    if ".:" in text:
+        text = _ROOT.sub(r"\1", text)
     if "->" in text:
         text = _OWN_SIDE.sub("", text)
     found: dict[str, Address] = {}
@@ -150,6 +154,7 @@ def _hosts(line: str) -> tuple[Address, ...]:
 
 def in_value(written: str) -> list[Address]:
     """The address that a configuration value is (or the host of the URL that it is); nothing for other values."""
+    written = _ROOT.sub(r"\1", written)
     url = _URL.search(written) or _DSN.search(written)
     plain = re.fullmatch(rf"(?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?/?", written.strip())
     pairs = _PAIRS.search(written) if url is None and plain is None else None

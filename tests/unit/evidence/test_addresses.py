@@ -1,0 +1,18 @@
+"""Hosts in lines and in settings."""
+
+import pytest
+
+from incident_commander.evidence.addresses import Address, addresses, in_value
+
+HOST = "rates.shop.svc.cluster.local"
+
+
+@pytest.mark.parametrize("written", [f"{HOST}.:8080", f"http://{HOST}.:8080/v1"])
+def test_an_absolute_name_is_the_same_host_on_the_same_port(written):
+    line = f"ERROR request to {written} failed: [Errno -2] Name or service not known"
+    assert list(addresses(line)) == in_value(written) == [Address(HOST, 8080)]
+
+
+def test_so_it_is_without_a_port() -> None:
+    assert in_value(f"{HOST}.") == [Address(HOST, None)]
+    assert in_value("Done.") == []
