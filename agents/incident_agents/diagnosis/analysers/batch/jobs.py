@@ -274,7 +274,7 @@ def _job(case: Case, job: Object) -> Finding | None:
         facts["exitCode"] = str(code)
     said, advice = _last_words(case, job)
     if ended is None and (after := aftermath(case, job)) is not None:
-        said, evidence, advice = said + after.words, [*evidence, after.cited], advice | after.advice
+        said, evidence, advice = said + after.words, [*evidence, after.cited], after.advice | advice
     return of_object(
         Cause.JOB_FAILED,
         job,

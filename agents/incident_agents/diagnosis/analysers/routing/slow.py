@@ -91,6 +91,7 @@ def _finding(case: Case, service: Object, callers: Callers) -> Finding:
     behind = behind_service(case, service)
     first = next(iter(callers.values()))[0]
     everyday = all(_always(case, caller, said) for caller, said in callers.values())
+    doubtful = everyday or _brought_along(behind, callers)
     said = [c for _, group in callers.values() for c in group[-2:]]
     alone, facts = _alone(case, behind, said), {"dependency": fields.name(service), "dependent": first.short}
     if alone:
@@ -101,11 +102,7 @@ def _finding(case: Case, service: Object, callers: Callers) -> Finding:
     return Finding(
         cause=Cause.DEPENDENCY_SLOW,
         object=behind.target if behind is not None else target_of(service),
-        confidence=84
-        if alone
-        else 42
-        if everyday or _brought_along(behind, callers)
-        else 54 + (8 if len(callers) > 1 else 0),
+        confidence=84 if alone else 42 if doubtful else 54 + (8 if len(callers) > 1 else 0),
         summary=f"Service {fields.name(service)} is ready, but does not answer {', '.join(callers)} in time"
         + (f": all calls go to one pod ({alone}), since gRPC keeps one connection" if alone else ""),
         evidence=(*(citing.of_log(c.log, c.line) for c in said[:4]), *endpoints.cited(case, service)[:1]),
