@@ -80,7 +80,9 @@ def failing(case: Case, workload: Workload) -> Failing | None:
                 own += max(listened.pace(remark.places))
                 said.append((remark, listened))
         hourly = max(hourly, own)
-    if (failed < _OFTEN and not _ends_in(said)) or failed < _MUCH * total:
+    # A log of nothing but errors ends in them however well the program is.
+    turned = total - failed >= _IN_A_ROW and _ends_in(said)
+    if (failed < _OFTEN and not turned) or failed < _MUCH * total:
         return None
     said.sort(key=lambda one: -one[0].count)
     most, heard = said[0]
