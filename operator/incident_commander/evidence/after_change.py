@@ -63,7 +63,10 @@ def _forget(status: Any, moment: datetime) -> Any:
 
 
 def _log(evidence: Evidence, log: Log, moment: datetime) -> Log | None:
-    """Its lines since then, or None when there are none."""
+    """Its lines since then, or None when there are none.
+
+    A change reaches a running container late, as that of a mounted file does: if its pod got ready later, since that.
+    """
     pod = evidence.find(kinds.POD, log.namespace, log.pod)
     container = pods.container(pod, log.container) if pod is not None else None
     if container is None:
@@ -72,10 +75,12 @@ def _log(evidence: Evidence, log: Log, moment: datetime) -> Log | None:
     started = fields.moment(container.status, *state)
     if started is not None and started >= moment:
         return log
+    well = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime") if pod and pods.ready(pod) else None
+    since = max(moment, well or moment)
     first = len(log.lines)
     for place in range(len(log.lines) - 1, -1, -1):
         at = time_in(log.lines[place].encode("utf-8", "replace"))
-        if at is not None and at < moment:
+        if at is not None and at < since:
             break
         first = place if at is not None else first
     return replace(log, lines=log.lines[first:], numbers=log.numbers[first:]) if first < len(log.lines) else None
