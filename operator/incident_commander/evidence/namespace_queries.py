@@ -70,14 +70,21 @@ _REPLICAS = (
 )
 """Seconds that a replica is behind its primary, as exporters call them."""
 
+DATABASE_SESSIONS = "database_sessions"
+SESSIONS = ("pg_stat_activity_count", "cnpg_backends_total")
+"""Sessions of PostgreSQL by ``usename``, ``application_name`` and ``state``: collector/pg_stat_activity.go of
+https://github.com/prometheus-community/postgres_exporter, and the default queries of CloudNativePG."""
+SESSION_LIMIT = "pg_settings_max_connections"
+
 
 def around(namespace: str, nodes: Sequence[Object]) -> Iterable[Query]:
-    """All of them: eleven range queries, or eight when no node is known."""
+    """All of them: twelve range queries, or nine when no node is known."""
     yield request_latency(namespace)
     yield request_rate(namespace)
     yield request_errors(namespace)
     yield queue_messages(namespace)
     yield replication_lag(namespace)
+    yield database_sessions(namespace)
     pods = f'{equals("namespace", namespace)},container!="",container!="POD"'
     yield _of_pods(
         "pods_cpu_usage", namespace, f"sum by (namespace, pod) (rate(container_cpu_usage_seconds_total{{{pods}}}[%s]))"
@@ -145,6 +152,16 @@ def replication_lag(namespace: str) -> Query:
     """How far each replica is behind its primary."""
     parts = [f"max by (namespace, pod) ({name}{{{equals('namespace', namespace)}}})" for name in _REPLICAS]
     return Query("replication_lag_seconds", " or ".join(parts), {"namespace": namespace}, "seconds")
+
+
+def database_sessions(namespace: str) -> Query:
+    """Who has how many sessions, in which state; without a state, how many there may be. Two scrapes count once."""
+    here, by = equals("namespace", namespace), "namespace, pod, usename, application_name, state"
+    scrape = "job, instance, container, prometheus_replica"
+    parts = [f"(max by ({by}) (sum by ({by}, {scrape}) ({name}{{{here}}})) > 0)" for name in SESSIONS]
+    limits = (f"{SESSION_LIMIT}{{{here}}}", f'cnpg_pg_settings_setting{{{here},name="max_connections"}}')
+    parts += [f"max by (namespace, pod) ({limit})" for limit in limits]
+    return Query(DATABASE_SESSIONS, " or ".join(parts), {"namespace": namespace}, "sessions")
 
 
 def _where(by: str, namespace: str) -> str:

@@ -142,6 +142,21 @@ def test_what_waits_is_counted_by_queue(series: str, tmp_path: Path) -> None:
     assert evaluated(query("queue_messages").promql, {series: "0+1x40"}, tmp_path) == [30]
 
 
+@pytest.mark.parametrize("name", ["pg_stat_activity_count", "cnpg_backends_total"])
+def test_sessions_are_counted_by_who_has_them_in_all_databases(name, tmp_path):
+    who = f'{POD},usename="shop",application_name="reports"'
+    given = {f'{name}{{{who},state="idle",datname="{base}"}}': "4x40" for base in "ab"}
+    given[f'{name}{{{who},state="active",datname="a"}}'] = "0x40"
+    given |= {one.replace("{", '{job="second",', 1): values for one, values in given.items()}
+    assert evaluated(query("database_sessions").promql, given, tmp_path) == [8]
+
+
+@pytest.mark.parametrize("limit", ["pg_settings_max_connections{", 'cnpg_pg_settings_setting{name="max_connections",'])
+def test_beside_the_sessions_stands_how_many_there_may_be(limit, tmp_path):
+    given = {f"{limit}{POD}}}": "100x40", f'cnpg_pg_settings_setting{{name="work_mem",{POD}}}': "4096x40"}
+    assert evaluated(query("database_sessions").promql, given, tmp_path) == [100]
+
+
 @pytest.mark.parametrize("name", ["pg_replication_lag_seconds", "mysql_slave_status_seconds_behind_master"])
 def test_a_replica_is_as_late_as_its_exporter_says(name: str, tmp_path: Path) -> None:
     assert evaluated(query("replication_lag_seconds").promql, {f"{name}{{{POD}}}": "0+2x40"}, tmp_path) == [60]
@@ -194,9 +209,9 @@ def test_another_namespace_and_another_node_are_left_out(tmp_path: Path) -> None
 def test_the_queries_are_few_and_none_asks_for_all_nodes_of_a_large_cluster() -> None:
     nodes = [node(f"node-{n}") for n in range(500)]
     found = list(around(NS, nodes))
-    assert len(found) == 11
+    assert len(found) == 12
     assert all(len(set(re.findall(r"node\\\\-\d+", q.promql))) <= MOST_NODES for q in found)
-    assert len(list(around(NS, []))) == 8
+    assert len(list(around(NS, []))) == 9
 
 
 def test_the_rehearsal_understands_them_all() -> None:
