@@ -4,8 +4,8 @@ metadata:
   name: restart-connection-leak
 spec:
   description: >-
-    One caller alone has no connection left in its pool, and the database complains of nothing: a restart gives back what
-    the caller keeps. Why it keeps them is for the people who own it.
+    One caller alone has no connection left in its pool, or keeps most of the database's in open transactions: a restart
+    gives back what the caller keeps. Why it keeps them is for the people who own it.
   match:
     causes: [DatabaseConnectionsExhausted]
     kinds: [Deployment]

@@ -18,6 +18,7 @@ from incident_commander.evidence.health import workload_health
 from incident_commander.evidence.owners import selects
 from incident_commander.evidence.rescalings import rescaling
 from incident_commander.evidence.revisions import revisions
+from incident_commander.evidence.sessions import holders
 from incident_commander.evidence.topology import Topology
 from incident_commander.ports import Object
 
@@ -64,8 +65,9 @@ def concern(evidence: Evidence, ref: TargetRef) -> Concern:
     edges = [edge for edge in graph(evidence).edges if edge.relation in _NEEDS]
     if own is not None and (_reaches(edges, own, its) or _reaches(edges, its, own)):
         return Concern(True, f"{ref} and {target} need each other")
-    if own is not None and (shared := _called(edges, own) & _called(edges, its)) and _is_new(evidence, topology, ref):
-        return Concern(True, f"{ref} was started, released or scaled lately, and calls {min(shared)} as {target} does")
+    shared = _called(edges, own) & _called(edges, its) if own is not None else frozenset()
+    if shared and (greed := _greed(evidence, topology, ref)):
+        return Concern(True, f"{ref} {greed}, and calls {min(shared)} as {target} does")
     return Concern(
         False, f"{ref} is well ({health.message}), and nothing ties it to {target or 'what was asked about'}"
     )
@@ -104,8 +106,15 @@ def _called(edges: Iterable[Edge], caller: str) -> frozenset[str]:
     return frozenset(edge.target for edge in edges if edge.source == caller and edge.relation is Relation.CALLS)
 
 
+def _greed(evidence: Evidence, topology: Topology, ref: TargetRef) -> str:
+    """Why it may take what others lack, or the empty string."""
+    if any(one.name == ref.name and one.leaks for one in holders(evidence, ref.namespace or "")):
+        return "keeps most sessions of a database in open transactions"
+    return "was started, released or scaled lately" if _is_new(evidence, topology, ref) else ""
+
+
 def _is_new(evidence: Evidence, topology: Topology, ref: TargetRef) -> bool:
-    """Whether it may take what others lack: a Job, a scaling or a revision but the first came lately."""
+    """Whether a Job, a scaling or a revision but the first came lately."""
     found = _find(topology, ref)
     if found is None or rescaling(evidence, found) is not None:
         return found is not None

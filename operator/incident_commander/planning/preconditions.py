@@ -122,7 +122,7 @@ def _pod_of_old_revision(hypothesis: Hypothesis, situation: Situation) -> None:
 
 
 def _own_pool(hypothesis: Hypothesis, situation: Situation) -> None:
-    if hypothesis.facts.get("ownPool") != "true":
+    if "true" not in (hypothesis.facts.get("ownPool"), hypothesis.facts.get("leaks")):
         raise Refusal(
             "NotOneCaller", f"it is not the pool of {reference(situation.target)} alone that is empty: others wait, too"
         )

@@ -105,6 +105,7 @@ def test_a_pod_must_have_a_controller() -> None:
     ("precondition", "fact", "wanted"),
     [
         (Precondition.OWN_POOL_EMPTY, "ownPool", "NotOneCaller"),
+        (Precondition.OWN_POOL_EMPTY, "leaks", "NotOneCaller"),
         (Precondition.CONFIG_READ_AT_START, "configReadAtStart", "ConfigNoticed"),
         (Precondition.CONFIG_CHANGED_SINCE_START, "changedSinceStart", "ConfigUnchanged"),
     ],

@@ -58,6 +58,8 @@ class Record:
     advice: Advice
     avoid: str = ""
     """What people may try, and makes it worse or does not help, with references. Left out where one is not known."""
+    avoid_unless: tuple[str, ...] = ()
+    """With these, that is told beside a remedy of its own as well, unless the remedy has one of the words."""
     without_alert: str = ""
     """Why no alert of the chart's ``rules/workloads.yaml`` names it in ``causes``; empty: one does."""
 
@@ -245,6 +247,7 @@ class Cause(enum.StrEnum):
         brought_by="any",
         advice=_ADMISSION,
         avoid=_NO_NEW_PODS,
+        avoid_unless=("delete", "restart"),
     )
     NAMESPACE_TERMINATING = Record(
         "NamespaceTerminating",
@@ -485,6 +488,8 @@ class Cause(enum.StrEnum):
             "${object.kind} ${object.name} fails since ${facts.changedBy} edited ConfigMap ${facts.changedConfigMap} "
             "(${facts.changedKeys}). Apply it again from where it is kept, and restart the pods.",
         ),
+        avoid="a rollback of the workload: every revision reads what was edited",
+        avoid_unless=("roll it back", "rollout undo"),
         without_alert="its pods crash or do not get ready: alerts about those find it",
     )
     ROLLOUT_STUCK = Record(
@@ -852,6 +857,7 @@ class Cause(enum.StrEnum):
         brought_by="command args env config volumes",
         advice=_FORBIDDEN,
         avoid="switching off the check of certificates",
+        avoid_unless=("insecure", "verif"),
         by_words=True,
     )
     NETWORK_POLICY_BLOCKS = Record(
@@ -901,9 +907,12 @@ class Cause(enum.StrEnum):
     DATABASE_CONNECTIONS_EXHAUSTED = Record(
         "DatabaseConnectionsExhausted",
         "All connections of a database, or of a caller's pool, are in use.",
-        object="the database's workload, else the caller's; or who raised his pool",
-        facts="dependency dependent ownPool remedy",
-        values={"ownPool": "`true` where one caller alone has none left, of its own pool"},
+        object="the database's workload, else the caller's; or who raised his pool, or holds most",
+        facts="dependency dependent leaks ownPool remedy",
+        values={
+            "leaks": "`true` where one caller keeps most of them in transactions that it does not end",
+            "ownPool": "`true` where one caller alone has none left, of its own pool",
+        },
         explains=f"{_OF_STORES} NetworkLatency",
         in_chains=True,
         next_steps=(
@@ -1167,6 +1176,7 @@ class Cause(enum.StrEnum):
         ),
         advice=_SICK_NODE,
         avoid=_LOST_NODE,
+        avoid_unless=("force",),
     )
     NODE_PRESSURE = Record(
         "NodePressure",

@@ -1,4 +1,4 @@
-"""Who takes the connections of a database: the caller whose newest revision raised its pool, or who has more pods."""
+"""Who takes the connections of a database: who raised his pool, who has more pods, or whom its exporter names."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import re
 from dataclasses import replace
 
 from incident_agents.diagnosis.analysers.running.raised_settings import raised_setting
+from incident_agents.diagnosis.analysers.stores.sessions import with_holder
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.symptoms.scalings import growth
@@ -50,7 +51,8 @@ def with_taker(case: Case, finding: Finding, store: Workload | None) -> Finding:
                 },
                 about=finding.about | {caller.ref},
             )
-    return next(filter(None, (_with_more_pods(case, finding, caller, store) for caller in known)), finding)
+    grown = next(filter(None, (_with_more_pods(case, finding, caller, store) for caller in known)), None)
+    return grown or with_holder(case, finding, store)
 
 
 def _with_more_pods(case: Case, finding: Finding, caller: Workload, store: Workload) -> Finding | None:

@@ -17,6 +17,7 @@ from incident_agents.diagnosis.analysers.stores.connection_takers import with_ta
 from incident_agents.diagnosis.analysers.stores.lagging import backlogs
 from incident_agents.diagnosis.analysers.stores.nightly_users import with_user
 from incident_agents.diagnosis.analysers.stores.rotated_credentials import read_anew, rotated, unread
+from incident_agents.diagnosis.analysers.stores.sessions import leaked
 from incident_agents.diagnosis.case import Case, grouped, once
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload, or_undo
 from incident_agents.diagnosis.metrics.movements import movements
@@ -121,6 +122,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             second_hand = _PASSED_ON in heard.said[-1][1]
             found = replace(found, confidence=max(1, found.confidence - _LESS * place - second_hand))
             yield with_user(case, with_taker(case, found, store), store)
+    yield from leaked(case)
     yield from _stopped(case)
     yield from _cut_off(case)
 
