@@ -34,7 +34,9 @@ def avoided(hypothesis: Hypothesis) -> str:
     alone = facts.get("otherReplicasHealthy") == "true" and facts.get("recentRollout") == "false"
     if alone and hypothesis.cause is Cause.CRASH_LOOP:
         return _SAME_REVISION
-    return "" if "remedy" in facts else _expanded(record.avoid, values_of(Incident(), hypothesis))
+    remedy = facts.get("remedy", "").lower()
+    agrees = record.avoid_unless and not any(word in remedy for word in record.avoid_unless)
+    return _expanded(record.avoid, values_of(Incident(), hypothesis)) if agrees or "remedy" not in facts else ""
 
 
 def mender(hypothesis: Hypothesis, case: Case) -> str:
