@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import re
 
+from incident_agents.diagnosis.absence import all_read
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -57,12 +58,33 @@ def left_behind(case: Case, workload: Workload, pod: Object, container: pods.Con
             return (
                 f"Delete the lock file {path[:80]} from claim {claim}: no other pod uses it, so an earlier run left it"
             )
-    there = {fields.name(p) for p in workload.pods}
-    own = (workload.kind, workload.name)
-    for name in _POD.findall(line):
-        if name not in there and own in ((kind.kind, above) for kind, above in suggested_owners(name)):
-            return f"Pod {name} no longer exists: release what it held, after a look at how far it came"
+    name, there = _holder(workload, pod, line)
+    if name and there is None and _all_pods(case, workload.namespace):
+        return f"Pod {name} no longer exists: release what it held, after a look at how far it came"
     return ""
+
+
+def still_held(case: Case, workload: Workload, pod: Object, line: str) -> str:
+    """What to do where the pod that has "taken" something is at work, or may be; or the empty string."""
+    name, there = _holder(workload, pod, line) if _TAKEN.search(line) else ("", None)
+    if there is not None and any(one.running for one in pods.containers(there)):
+        return f"Pod {name} holds it and still runs: let it finish, and watch its log"
+    if name and there is None and not _all_pods(case, workload.namespace):
+        return f"Pod {name} holds it and is not shown: release nothing while kubectl get pod finds it"
+    return ""
+
+
+def _holder(workload: Workload, pod: Object, line: str) -> tuple[str, Object | None]:
+    """The name of another pod of the workload that stands in the line, and that pod if it is there."""
+    own, there = (workload.kind, workload.name), {fields.name(one): one for one in workload.pods}
+    for name in _POD.findall(line):
+        if name != fields.name(pod) and own in ((kind.kind, above) for kind, above in suggested_owners(name)):
+            return name, there.get(name)
+    return "", None
+
+
+def _all_pods(case: Case, namespace: str) -> bool:
+    return not case.evidence.pasted or all_read(case.evidence, kinds.POD, namespace)
 
 
 def _volume(pod: Object, container: pods.Container, path: str) -> tuple[str, Object]:
@@ -75,8 +97,8 @@ def _volume(pod: Object, container: pods.Container, path: str) -> tuple[str, Obj
 
 
 def _shared(case: Case, pod: Object, claim: str) -> bool:
-    """Whether another pod that has not ended mounts the claim."""
-    return any(
+    """Whether another pod that has not ended mounts the claim, or may."""
+    return not _all_pods(case, fields.namespace(pod)) or any(
         claim in claims_of(other)
         for other in case.evidence.objects.get(kinds.POD.resource, ())
         if fields.namespace(other) == fields.namespace(pod)

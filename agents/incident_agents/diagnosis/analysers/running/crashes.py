@@ -15,7 +15,7 @@ from incident_agents.diagnosis.case import Case, grouped, probe_kills
 from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_workload
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_agents.diagnosis.symptoms.exit_reason import ExitReason, exit_reason
-from incident_agents.diagnosis.symptoms.left_behind import emptied, left_behind
+from incident_agents.diagnosis.symptoms.left_behind import emptied, left_behind, still_held
 from incident_agents.diagnosis.symptoms.log_highlights import empty, last_words, quote
 from incident_agents.diagnosis.symptoms.mounted_over import Over, mounted_over
 from incident_agents.diagnosis.symptoms.shared_files import sharing
@@ -195,8 +195,7 @@ def _finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Finding:
     goes_back = since_rollout and not remnant and not only_probes and (error is None or error.rollback)
     facts = {"exitCode": str(worst.code) if worst.code is not None else "", "changed": ",".join(changed)}
     if remnant:
-        more = f"{remnant}. {why.advice['remedy']}" if why is not None and error and error.cause is not None else ""
-        facts["remedy"] = more if 0 < len(more) <= LONGEST else f"{remnant}."
+        facts["remedy"] = _one_after_another(remnant, why.advice["remedy"] if why and error and error.cause else "")
         facts["avoid"] = "a rollback, or one more restart: the program itself is well"
     elif hooked:
         facts["remedy"] = _HOOK
@@ -205,7 +204,7 @@ def _finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Finding:
     elif goes_back and workload.served is not None:
         facts["lasting"] = why.advice.get("remedy", "")
     else:
-        facts |= why.advice | likely_advice(case, worst.pod, why.known) | alone
+        facts |= why.advice | likely_advice(case, worst.pod, why.known) | _held(case, workload, worst, why) | alone
 
     said = why.cited.value if why is not None else ""
     over = _misplaced(case, workload, worst, said, changed if since_rollout else ())
@@ -262,6 +261,18 @@ def _finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Finding:
         depends_on=[dns.ref] if why is not None and _UNRESOLVED.match(why.cited.value) and dns is not None else [],
     )
     return replace(finding, settled=settled)
+
+
+def _held(case: Case, workload: Workload, crash: _Crash, why: ExitReason) -> dict[str, str]:
+    """What comes before all other advice, where who holds a lock may be at work."""
+    caution = still_held(case, workload, crash.pod, why.cited.value)
+    return {"remedy": _one_after_another(caution, why.advice.get("remedy", ""))} if caution else {}
+
+
+def _one_after_another(first: str, then: str) -> str:
+    """The first alone where both are too long."""
+    both = f"{first}. {then}".strip()
+    return both if len(both) <= LONGEST else f"{first}."
 
 
 def _unsaid_advice(crash: _Crash, *, back: bool) -> dict[str, str]:

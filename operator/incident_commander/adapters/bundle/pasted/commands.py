@@ -93,6 +93,9 @@ _WITH_VALUE = frozenset(
 )
 
 
+_FILTER = re.compile(r"\b(?:[ef]?grep|rg|awk|sed|head|tail|findstr|select-string|sls)\b", re.IGNORECASE)
+
+
 @dataclass(frozen=True, slots=True)
 class Command:
     """What ``kubectl VERB ...`` was asked. Empty is what it does not say."""
@@ -105,7 +108,7 @@ class Command:
     container: str = ""
     previous: bool = False
     narrowed: bool = False
-    """Whether only a part was asked for: by name, label or field."""
+    """Whether only a part was asked for: by name, label or field, or through a filter."""
     labels: tuple[str, ...] = ()
     """Those that have columns of their own: ``-L app``."""
     home: str = ""
@@ -128,10 +131,11 @@ def command_in(line: str) -> Command | None:
         return None
     found = _KUBECTL.search(line) if any(name in line for name in _PROGRAMS) else None
     if found is not None and found.start() < _PROMPT:
-        typed = _SHORTENED.sub("-", straight(found["rest"]).partition("|")[0])
+        asked, _, piped = straight(found["rest"]).partition("|")
+        typed = _SHORTENED.sub("-", asked)
         command = _parsed(_words(_JOINED.sub(r"\1 ", typed)))
         if command.verb in _VERBS:
-            return command
+            return replace(command, narrowed=True) if _FILTER.search(piped) else command
         visits = command.verb in ("exec", "rsh") or (command.verb == "top" and command.kind in ("po", "pod", "pods"))
         if visits and command.name and (_OTHER.match(line) or " -- " in typed):  # else it may be a sentence
             return Command(visited=command)
