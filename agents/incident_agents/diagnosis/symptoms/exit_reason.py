@@ -14,7 +14,7 @@ from incident_commander.evidence import citing
 from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.failures import failure_in
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.evidence.logs.heads import Kind, head_of
+from incident_commander.evidence.logs.heads import Kind, head_of, level_in
 from incident_commander.evidence.logs.levels import Level, relayed, thrown
 from incident_commander.ports import Object
 
@@ -95,10 +95,15 @@ def exit_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReas
             whole = known.told.said.string
             text = known.line.text if whole in known.line.text else whole
             return _understood(log, known.line.text, text, known.told, limit)
-    for log, line in weightiest(case, pod, container, at_least=COMPLAINT)[:1]:
+    complaints = weightiest(case, pod, container, at_least=COMPLAINT)
+    for log, line in [(log, line) for log, line in complaints if not _went_on(line, level_in(line))][:1]:
         text = _announced(log, line)
         return _understood(log, line, text, first_of(EVERYDAY, text), limit)
     return None
+
+
+def _went_on(text: str, level: Level) -> bool:
+    return level < Level.FATAL and _INSTEAD.search(text) is not None
 
 
 def _understood(log: Log, line: str, text: str, told: Told | None, limit: int) -> ExitReason:
@@ -140,7 +145,7 @@ def _known(log: Log) -> _Known | None:
 
 
 def _meaning(possible: list[KnownError], line: _Line) -> _Known | None:
-    if line.level < Level.FATAL and _INSTEAD.search(line.text):
+    if _went_on(line.text, line.level):
         return None
     if line.level in _CALM:
         possible = [error for error in possible if error.quiet]
