@@ -67,7 +67,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                     own.add((workload.ref, resource))
                     yield _of_pod(workload, pod, resource, match, citation)
             node, low = fields.text(pod, "spec", "nodeName"), _OF_NODE.search(message)
-            if node and low is not None:
+            if low is not None:
                 nodes.setdefault(node, []).append((workload, pod, citation, low["resource"]))
     for name, evicted in nodes.items():
         yield _of_node(case, name, evicted)
@@ -110,9 +110,11 @@ def _of_pod(workload: Workload, pod: Object, resource: str, match: re.Match[str]
 
 
 def _of_node(case: Case, name: str, evicted: list[tuple[Workload, Object, Citation, str]]) -> Finding:
+    """Where a paste does not name the node, it is about who was evicted."""
     resource = evicted[0][3]
     condition = _CONDITIONS.get(resource, "DiskPressure")
     node = case.find(kinds.NODE, "", name) or {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}}
+    called = f"node {name}" if name else "a node"
     victims = ", ".join(sorted({workload.ref for workload, *_ in evicted}))
     facts = {"node": name, "condition": condition, "reason": "Evicted"}
     taking = ((workload, _greedy(citation.value)) for workload, _, citation, _ in evicted)
@@ -135,9 +137,9 @@ def _of_node(case: Case, name: str, evicted: list[tuple[Workload, Object, Citati
         )
     return of_object(
         Cause.NODE_PRESSURE,
-        node,
+        node if name else evicted[0][0].object,
         confidence=_OF_NODE_TOLD,
-        summary=f"node {name} ran out of {resource} and evicted pods of {victims}{uses}",
+        summary=f"{called} ran out of {resource} and evicted pods of {victims}{uses}",
         evidence=tuple(citation for _, _, citation, _ in evicted[:4]),
         facts=facts,
         about=[filler, *(one for workload, pod, *_ in evicted for one in (workload, pod))],

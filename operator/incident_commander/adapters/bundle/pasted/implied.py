@@ -87,6 +87,8 @@ def _status(event: Object) -> Object | None:
         unscheduled = {"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}
         said = {"message": message} if reason == "FailedScheduling" else {}
         return {"phase": "Pending", "conditions": [unscheduled | said]}
+    if reason == "Evicted" and not message.startswith("Evicted pod"):  # so says Karpenter, whose pods are deleted
+        return {"phase": "Failed", "reason": reason, "message": message}
     named = _CONTAINER.search(f"{message} {fields.text(event, 'involvedObject', 'fieldPath')}")
     container: Object = {"name": (named["name"] or named["field"]) if named is not None else UNNAMED, "ready": False}
     image = _IMAGE.search(message)

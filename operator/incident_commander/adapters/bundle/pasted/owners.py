@@ -136,8 +136,11 @@ _REPLICATED = (kinds.DEPLOYMENT, kinds.REPLICA_SET, kinds.STATEFUL_SET)
 def _counted(own: list[Object]) -> Object:
     """A pod of which only a log is known is not called sick."""
     living = [pod for pod in own if not pods.finished(pod)]
+    living = [pod for pod in living if not pods.terminating(pod)] or living
     ready = sum(fields.condition(pod, "Ready").get("status", "True") == "True" for pod in living)
-    counts = dict.fromkeys(("replicas", "updatedReplicas"), len(living))
+    youngest = max(living, key=lambda pod: fields.text(pod, "metadata", "creationTimestamp"), default={})
+    updated = sum(controller(pod) == controller(youngest) for pod in living)
+    counts = {"replicas": len(living), "updatedReplicas": updated}
     told = fields.strings(own[0], "metadata", "labels")
     labels = {key: value for key, value in told.items() if key != _HASH}
     return {

@@ -26,6 +26,7 @@ from incident_commander.adapters.bundle.pasted.completing import (
     tell_gated,
     tell_unscheduled,
 )
+from incident_commander.adapters.bundle.pasted.cron_runs import adopt_runs, past_runs
 from incident_commander.adapters.bundle.pasted.held import Held
 from incident_commander.adapters.bundle.pasted.logs import asker, is_log, logs_of
 from incident_commander.adapters.bundle.pasted.owners import WORKLOADS, adopt, adopt_asked, named_owners, refused_owners
@@ -176,6 +177,9 @@ def _add_implied(read: _Read, logs: Mapping[LogPlace, Sequence[str]], at: dateti
     tell_gated(read.of(kinds.POD), events)
     for workload in read.workloads:
         adopt_asked(read.of(kinds.POD), *workload)
+    if runs := list(past_runs(read.of(kinds.POD))):
+        read.add(kinds.JOB, runs, whole=read.asked[kinds.POD])
+    adopt_runs(read.of(kinds.JOB))
     adopt(read.of(kinds.POD), read.objects)
     told = {(fields.namespace(one), fields.name(one)) for one in read.of(kinds.ENDPOINTS)}
     alone = [one for one in read.of(kinds.SERVICE) if (fields.namespace(one), fields.name(one)) not in told]
@@ -280,13 +284,21 @@ def _probed(saved: _Read, now: datetime) -> Iterator[datetime]:
 
 
 def _aged(found: Sequence[Piece], saved: _Read, namespace: str, now: datetime) -> Iterator[datetime]:
-    """Nothing happens to a pod that waits for its end: only its age in a table tells how long that has been."""
-    deleted = [pod for pod in saved.of(kinds.POD) if fields.text(pod, "metadata", "deletionTimestamp")]
-    listed = _objects([piece for piece in found if deleted and piece.form is Form.TABLE], namespace, now).objects
-    for pod in deleted:
-        made, row = fields.created(pod), listed.get((kinds.POD, fields.namespace(pod), fields.name(pod)), {})
-        if made is not None and (since := fields.created(row)) is not None:
-            yield made + (now - since)
+    """Nothing happens to a pod that waits for its end, or runs on: only a table tells for how long that has been."""
+    listed = _objects([piece for piece in found if saved.of(kinds.POD) and piece.form is Form.TABLE], namespace, now)
+    for pod in saved.of(kinds.POD):
+        row = listed.objects.get((kinds.POD, fields.namespace(pod), fields.name(pod)), {})
+        dated = fields.created if fields.text(pod, "metadata", "deletionTimestamp") else _restarted
+        if (at := dated(pod)) is not None and (since := dated(row)) is not None:
+            yield at + (now - since)
+
+
+def _restarted(pod: Object) -> datetime | None:
+    ends = (
+        fields.moment(one, "lastState", "terminated", "finishedAt")
+        for one in fields.items(pod, "status", "containerStatuses")
+    )
+    return max(filter(None, ends), default=None)
 
 
 def _objects(found: Sequence[Piece], namespace: str, at: datetime) -> _Read:

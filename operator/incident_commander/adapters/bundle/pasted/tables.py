@@ -162,6 +162,7 @@ def _pod(row: Row, at: datetime) -> Object:
         status["conditions"] = [{"type": "PodScheduled", "status": "True"}]
         one = _container(reason, row["RESTARTS"], at)
         other = {"name": UNNAMED, "ready": True, "restartCount": 0, "state": {"running": {}}}
+        other |= {"lastState": one["lastState"]} if "lastState" in one and ready == total else {}
         if init:
             status["initContainerStatuses"] = [one]
         else:
