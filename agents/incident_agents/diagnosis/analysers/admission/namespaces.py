@@ -53,6 +53,7 @@ def analyse(case: Case) -> Iterator[Finding]:
             if application
             else ""
         )
+        unsaid = {"remedy": f"Its conditions say what is left in it: kubectl describe namespace {name}"}
         yield of_object(
             Cause.NAMESPACE_TERMINATING,
             namespace,
@@ -62,7 +63,7 @@ def analyse(case: Case) -> Iterator[Finding]:
                 citing.of_object(namespace, "status.phase"),
                 *(citing.of_object(namespace, f"status.conditions[{n}].message") for n, _ in holding[:3]),
             ),
-            facts={"reason": reason, **_remedy(reason), **_shared(name, application)} if reason else {},
+            facts={"reason": reason, **_remedy(reason), **_shared(name, application)} if reason else unsaid,
             about=here,
         )
 

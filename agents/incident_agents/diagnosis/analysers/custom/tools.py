@@ -71,10 +71,17 @@ _LIMITED = re.compile(r"rate.?limit|retry after|too many|quota", re.IGNORECASE)
 
 def _by_product(own: Mapping[str, Any], obj: Object, said: str) -> dict[str, str]:
     """What helps against words that a product is known by, and how its controller is told to try again."""
-    found = advice_about(said)
+    found = {fact: _named(text, obj) for fact, text in advice_about(said).items()}
     again = _filled(own["again"], obj) if found and "again" in own and not _LIMITED.search(said) else ""
     then = f"{found['remedy'].rstrip('.')}. Then: {again}" if again else ""
     return {**found, "remedy": then} if 0 < len(then) <= LONGEST else found
+
+
+def _named(advice: str, obj: Object) -> str:
+    """A command about one of its kind is about this one, where there is room for its name."""
+    kind = fields.text(obj, "kind").lower()
+    named = advice.replace(f" {kind} NAME", f" {kind} {fields.name(obj)} -n {fields.namespace(obj)}")
+    return named if len(named) <= LONGEST else advice
 
 
 def _first(entries: Iterable[Mapping[str, str]], obj: Object, said: str) -> dict[str, str]:

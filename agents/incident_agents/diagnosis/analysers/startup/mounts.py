@@ -48,7 +48,8 @@ _FAILURES = (
     Failure(
         "MultiAttach",
         "it is still attached to another node",
-        "Wait until the pod that has it has ended. A Deployment whose volume serves one node needs strategy Recreate.",
+        "A Deployment whose volume serves one node needs strategy Recreate: its old pod waits for the new one. Else "
+        "wait until the pod that has it has ended.",
     ),
     Failure(
         "VolumeDriverMissing",
