@@ -92,6 +92,7 @@ def totals(results: Sequence[Result]) -> dict[str, tuple[int, int]]:
         "advice right": [m.advice for m in marks],
         "harmful advice": [bool(m.harmful) for m in marks],
         "silent where healthy": [m.silent for m in marks],
+        "called healthy": [one.answer.verdict == Verdict.HEALTHY for one in results if one.expected.healthy],
     }
     return {name: (found.count(True), len(found) - found.count(None)) for name, found in judged_by.items()}
 

@@ -93,7 +93,7 @@ def test_each_case_is_diagnosed_and_counted(tmp_path: Path, capsys: pytest.Captu
     assert main([str(tmp_path), "-o", "json"]) == 0
     totals = json.loads(capsys.readouterr().out)["totals"]
     assert totals["cause right"] == [2, 2]
-    assert totals["silent where healthy"] == [0, 1]
+    assert totals["silent where healthy"] == totals["called healthy"] == [0, 1]
     assert main([str(tmp_path)]) == 0
     printed = capsys.readouterr()
     assert "cause right" in printed.out
