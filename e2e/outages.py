@@ -107,7 +107,7 @@ async def _play_one(suite: Suite, scene: Scenario, outage: Outage, slots: asynci
         with suppress(Failure):
             first, recorder = played.incidents[0]["metadata"]["name"], Recorder(OUT / outage.name, stage.monitoring)
             await recorder.record("bundle", stage.home, first, stage.people.administrator)
-    stage.say(f"{played.result}, from alert to green: {played.seconds or float('nan'):.0f} s")
+    stage.say(f"{played.result}, from alert to green: {played.seconds:.0f} s" if played.seconds else played.result)
     if not os.environ.get("KEEP"):
         await stage.api.delete(f"/api/v1/namespaces/{stage.namespace}")
     return played
