@@ -47,7 +47,8 @@ def told(*objects: Object, **more: Any) -> Lacking | None:
 def test_the_role_that_it_has_is_named_with_the_missing_rule() -> None:
     found = told(role("events"), binding())
     assert found is not None
-    assert found.remedy == 'Add to Role leader: apiGroups ["coordination.k8s.io"], resources [leases], verbs [get].'
+    rule = 'apiGroups ["coordination.k8s.io"], resources [leases], verbs [get, create, update]'
+    assert found.remedy == f"Add to Role leader: {rule}."
 
 
 def test_a_binding_that_still_names_the_old_namespace_is_to_be_corrected_and_no_rule_added() -> None:

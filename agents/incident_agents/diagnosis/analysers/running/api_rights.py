@@ -20,6 +20,8 @@ _PLACE = re.compile(r'in the namespace \\?"(?P<place>[^"\\]{1,63})\\?"')
 
 _WITH = {"list": "list, watch", "watch": "list, watch"}
 """Clients that follow a kind do both: https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes"""
+_TO_LEAD = ("get", "create", "update")
+"""What an election does with its Lease: ``Interface`` in k8s.io/client-go/tools/leaderelection/resourcelock."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,7 +40,8 @@ def lacking(case: Case, line: str, place: str, account: str, verb: str, resource
         return None
     group = match["group"] if (match := _GROUP.search(line)) is not None else ""
     within = match["place"] if (match := _PLACE.search(line)) is not None else ""
-    rule = f'apiGroups ["{group}"], resources [{resource}], verbs [{_WITH.get(verb, verb)}]'
+    verbs = ", ".join(_TO_LEAD) if resource == "leases" and verb in _TO_LEAD else _WITH.get(verb, verb)
+    rule = f'apiGroups ["{group}"], resources [{resource}], verbs [{verbs}]'
     here = [binding for binding in bindings if _reaches(binding, within)]
     giving = [b for b in here if _allows(_role(case, b), group, resource, verb)]
     if any(_binds(binding, place, account) for binding in giving):
