@@ -118,7 +118,7 @@ def _reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> Iterato
 def _effect(finding: Finding, others: Sequence[Finding]) -> str:
     """What others say of the same object, which does not do its work: the reason why anybody was called."""
     if (naming := _naming(finding, others)) is not None:
-        words = naming.summary.partition(": ")[2] or naming.summary
+        words = naming.summary.partition(": ")[2].removeprefix("the application says ") or naming.summary
         known = first_of(possible_in(words.lower()), words)
         return f"{naming.object} says {gist(words, _EFFECT, about=known.said.re if known is not None else None)}"
     own = {str(finding.object)} | {ref for ref in finding.about if ref.startswith("Service/")}
