@@ -22,6 +22,7 @@ from incident_agents.diagnosis.case import Case, once
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.heads import level_in
 from incident_commander.evidence.logs.transcript import LATELY
@@ -57,9 +58,15 @@ class ReconcileError:
     namespace: str
     name: str
     error: str
-    cited: Citation
+    log: Log
+    line: str
     lately: bool
     """Whether it is still said; of what has run once it stays the reason."""
+
+    @property
+    def cited(self) -> Citation:
+        """Made for the few that are told: looking for secrets in a long line takes milliseconds."""
+        return citing.of_log(self.log, self.line)
 
 
 def logged_about(case: Case, obj: Object) -> list[ReconcileError]:
@@ -99,7 +106,7 @@ def _logged(case: Case) -> dict[tuple[str, str], list[ReconcileError]]:
             if _PASSING.search(remark.line):
                 continue
             lately = listened.recency(remark.last) >= LATELY
-            for one in _read(remark.line, citing.of_log(listened.log, remark.line), lately, served):
+            for one in _read(listened.log, remark.line, lately, served):
                 found.setdefault((one.namespace, one.name), []).append(one)
     return found
 
@@ -127,7 +134,7 @@ def _fields(line: str) -> dict[str, Any]:
     }
 
 
-def _read(line: str, cited: Citation, lately: bool, served: Collection[str]) -> Iterator[ReconcileError]:
+def _read(log: Log, line: str, lately: bool, served: Collection[str]) -> Iterator[ReconcileError]:
     """``served``: kinds of custom resources that there are, in lower case."""
     record = _fields(line)
     error = next((text for key in ("error", "err") if (text := fields.text(record, key))), "")
@@ -135,7 +142,7 @@ def _read(line: str, cited: Citation, lately: bool, served: Collection[str]) -> 
         return
     kind, place, name = _subject(record, served)
     if name:
-        yield ReconcileError(kind.lower(), place, name, _attempt(line, record) + error, cited, lately)
+        yield ReconcileError(kind.lower(), place, name, _attempt(line, record) + error, log, line, lately)
 
 
 def _attempt(line: str, record: dict[str, Any]) -> str:
