@@ -29,7 +29,7 @@ from incident_commander.api.incident import Incident, IncidentSpec
 from incident_commander.api.meta import ObjectMeta
 from incident_commander.evidence.evidence import Evidence
 
-GOAL_P95_SECONDS = 1.0
+GOAL_P95_SECONDS = 0.5
 _MAX_ALERTS = 50
 
 
@@ -122,7 +122,8 @@ def _report(results: Sequence[dict[str, Any]], out: Path) -> int:
     p95 = seconds[min(len(seconds) - 1, int(0.95 * len(seconds)))]
     cited, missing = sum(r["citations"] for r in done), [m for r in done for m in r["missing"]]
     print(f"bundles     {len(results)}, crashed {len(crashed)}")
-    print(f"CPU seconds p50 {statistics.median(seconds):.3f}, p95 {p95:.3f}, most {seconds[-1]:.3f} (goal: p95 ≤ 1)")
+    goal = f"goal: p95 ≤ {GOAL_P95_SECONDS}"
+    print(f"CPU seconds p50 {statistics.median(seconds):.3f}, p95 {p95:.3f}, most {seconds[-1]:.3f} ({goal})")
     print(f"peak memory {max((r['peakMiB'] for r in done), default=0)} MiB")
     print(f"citations   {cited}, not found again {len(missing)}")
     for line in [f"{r['id']}: {r['crash']}" for r in crashed][:5] + missing[:5]:
