@@ -26,8 +26,8 @@ def leaked(case: Case) -> Iterator[Finding]:
         if found is None or not found[1].fills(_NEARLY):
             continue
         leaker, held = found
-        callers = [w for w in case.workloads if store.ref in calls(case)[w.ref] and case.sick_of(w)]
-        refused = [one for w in callers for one in (w, *case.sick_of(w))] if held.fills(_FULL) else []
+        sick = (w for w in case.workloads if store.ref in calls(case)[w.ref] and case.sick_of(w))
+        refused = list(sick) if held.fills(_FULL) else []
         full = of_workload(
             Cause.DATABASE_CONNECTIONS_EXHAUSTED,
             leaker,
@@ -36,7 +36,7 @@ def leaked(case: Case) -> Iterator[Finding]:
             summary=f"{store.name} allows {held.limit}",
             evidence=[],
             facts={"dependency": store.name},
-            about=[leaker, store, *refused],
+            about=[leaker, store, *refused, *(pod for w in refused for pod in case.sick_of(w))],
         )
         yield _told(full, leaker, held)
 
