@@ -87,7 +87,7 @@ def _finding(case: Case, workload: Workload) -> Finding:
     for hpa in case.topology.autoscalers(workload.object) if services else ():
         # https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#implicit-maintenance-mode-deactivation
         least = fields.integer(hpa, "spec", "minReplicas") or 1
-        tail += f"; its HPA does nothing at zero: scale it to {least}, and the HPA takes over"
+        tail += f"; its HPA does nothing at zero: scale it up, and the HPA takes over, from its minimum of {least}"
     return Finding(
         cause=Cause.SCALED_TO_ZERO,
         object=workload.target,
