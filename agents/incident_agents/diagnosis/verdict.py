@@ -7,8 +7,14 @@ import enum
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.complaints.lead import lead
 from incident_agents.diagnosis.symptoms import appearances
-from incident_agents.diagnosis.symptoms.alerts import alerted, unfounded
-from incident_agents.diagnosis.symptoms.explained_alerts import all_explained, explanation, explanations, unexplained
+from incident_agents.diagnosis.symptoms.alerts import alerted, of_objects, unfounded
+from incident_agents.diagnosis.symptoms.explained_alerts import (
+    all_explained,
+    explanation,
+    explanations,
+    last_restart,
+    unexplained,
+)
 from incident_agents.diagnosis.symptoms.failure_rate import Failing, failing
 from incident_agents.diagnosis.symptoms.probe_echoes import echo
 from incident_agents.diagnosis.symptoms.rejected_requests import refusing
@@ -97,8 +103,13 @@ def _remark(case: Case) -> str:
     told += [*appearances.left_over(case), *appearances.waiting(case)]
     if blind := next((alert for alert in case.told if not measured(alert)), None):
         told.append(f"nobody measured what alert {blind.name} is about: its query failed or found no data")
-    if odd := next((alert for alert, _ in alerted(case) if explanation(case, alert) is None), None):
-        told.append(f"alert {odd.name} fires, and nothing here shows what it says: is it late, or another cluster's?")
+    for odd, workload in [pair for pair in alerted(case) if explanation(case, pair[0]) is None][:1]:
+        restart = last_restart(case, workload.living) if of_objects(odd) else ""
+        told.append(
+            f"alert {odd.name} fires about {workload.short}, which is ready again: {restart}"
+            if restart
+            else f"alert {odd.name} fires, and nothing here shows what it says: is it late, or another cluster's?"
+        )
     return "".join(f"; {sentence}" for sentence in told)
 
 

@@ -106,6 +106,13 @@ def test_the_state_explains_an_alert_for_good(fires: Alert, more: list[Object], 
     assert found.diagnosis.explained
 
 
+def test_an_alert_about_a_restart_that_took_place_is_not_called_groundless():
+    restarted = pod(RS, "klmnz", running(restarts=1, age=1100, lastState=ended(1, "Error", since=1100)))
+    found = asked(alert("PodRestarted", namespace=NS, pod="web-6d4b75cb6d-klmnz"), more=(restarted,))
+    told = " ".join(one.summary for one in found.diagnosis.hypotheses)
+    assert "PodRestarted fires about Deployment/web, which is ready again: its last restart was 18 minutes ago" in told
+
+
 def test_what_may_come_back_is_explained_and_still_looked_after() -> None:
     restarted = pod(RS, "klmnz", running(restarts=7, age=7200, lastState=ended(1, "Error", since=7200)))
     fires = alert("KubePodCrashLooping", namespace=NS, pod="web-6d4b75cb6d-klmnz")

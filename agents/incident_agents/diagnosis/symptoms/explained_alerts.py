@@ -6,7 +6,7 @@ An alert that tells of requests, errors or anything else that objects do not sho
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
@@ -192,12 +192,19 @@ def _of_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]:
     elif _counts_cache(alert):
         yield from _of_memory(case, pod, alert.labels.get("container", ""))
     elif of_objects(alert) and pods.ready(pod) and not case.unwell(pod):
-        last = [fields.moment(c.status, "lastState", "terminated", "finishedAt") for c in pods.containers(pod)]
-        known = [at for at in last if at is not None]
-        again = f"; its last restart was {_span(case.now - max(known))} ago" if known else ""
+        again = f"; {restart}" if (restart := last_restart(case, [pod])) else ""
         yield Explanation(
             f"about Pod {name}, which is ready{_since(case, fields.condition(pod, 'Ready'))}{again}", lasts=False
         )
+
+
+def last_restart(case: Case, own: Iterable[Object]) -> str:
+    """When a container of these pods ended last, in words; empty where none has."""
+    statuses = (container.status for pod in own for container in pods.containers(pod))
+    last = max(
+        filter(None, (fields.moment(one, "lastState", "terminated", "finishedAt") for one in statuses)), default=None
+    )
+    return f"its last restart was {_span(case.now - last)} ago" if last is not None else ""
 
 
 _MEMORY = re.compile(r"(?i)(?:container|pod).{0,12}memory")
