@@ -230,3 +230,10 @@ def test_the_advice_for_a_full_volume_is_that_of_the_program_which_says_what_it_
     words = log(member, *[known.example] * 3, container="db")
     top = diagnose(evidence(db, *objects, logs=[words], metrics=usage(10)), incident(), NOW).hypotheses[0]
     assert (top.cause, top.facts["remedy"]) == (Cause.VOLUME_FULL, known.remedy)
+
+
+def test_a_volume_is_as_large_as_its_last_sample_says():
+    db, objects, _ = store()
+    grown = series("volume_capacity", [10.0 * GIB] * 3 + [20.0 * GIB], persistentvolumeclaim="data")
+    found = diagnose(evidence(db, *objects, metrics=usage(9.9) | {"volume_capacity": grown}), incident(), NOW)
+    assert all(one.cause is not Cause.VOLUME_FULL for one in found.hypotheses), told(found)

@@ -66,11 +66,11 @@ def _measured(case: Case, claim: Object) -> Iterator[Fill]:
 
 @once
 def _figures(case: Case) -> dict[tuple[str, str], dict[str, tuple[float, _Cite]]]:
-    """The present ones, by namespace and claim."""
+    """The last ones, by namespace and claim: those before may be of the time before it was grown or cleared."""
     found: dict[tuple[str, str], dict[str, tuple[float, _Cite]]] = {}
     for name, series, cite in _series(case):
         named, claim = _VOLUME.fullmatch(name), series.labels.get("persistentvolumeclaim")
-        if named is not None and claim and (value := latest(series.points, case.now.timestamp(), 3)) is not None:
+        if named is not None and claim and (value := latest(series.points, case.now.timestamp(), 1)) is not None:
             found.setdefault((series.labels.get("namespace", ""), claim), {})[named["what"]] = value, cite
     return found
 
