@@ -18,6 +18,9 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 if TYPE_CHECKING:
     from e2e.harness.suite import Suite
 
+_FIXED = 5
+"""A series that begins with its first observation has no rate yet: panels of durations need some more."""
+
 
 async def examine(suite: Suite, results: Sequence[Result], *, whole: bool, everything: bool) -> str:
     """All that is wrong, or the empty string. ``whole``: the core was played; ``everything``: all of the scenarios."""
@@ -44,9 +47,9 @@ async def _trouble(suite: Suite) -> str:
 
 async def _dark_panels(suite: Suite, results: Sequence[Result]) -> str:
     """Panels of the dashboards that show nothing, though the run had something to show there."""
-    outcomes = {((result.incident or {}).get("status") or {}).get("outcome") for result in results}
-    if Outcome.REMEDIATED not in outcomes:
-        suite.say("dashboards: not asked, as no Incident of this run was fixed")
+    outcomes = [((result.incident or {}).get("status") or {}).get("outcome") for result in results]
+    if outcomes.count(Outcome.REMEDIATED) < _FIXED:
+        suite.say(f"dashboards: not asked, as fewer than {_FIXED} Incidents of this run were fixed")
         return ""
     had = {
         dashboards.FROM_CADVISOR: suite.operator.in_pods,
