@@ -993,6 +993,11 @@ spec:
                       description: Why it is a proposal only.
                       type: string
                       maxLength: 1024
+                    approvalReason:
+                      description: >-
+                        Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
+                      type: string
+                      maxLength: 1024
                     summary:
                       description: For people; not part of the digest.
                       type: string

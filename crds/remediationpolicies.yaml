@@ -377,6 +377,13 @@ spec:
                   type: string
                   enum: [Propose, Patch]
                   default: Propose
+                userEdits:
+                  description: >-
+                    How mode Auto treats a plan that reverts or counteracts a user's valid edit, such as a scale-down or a
+                    lowered limit. RequireApproval waits for approval; Override executes the plan automatically.
+                  type: string
+                  enum: [RequireApproval, Override]
+                  default: RequireApproval
                 networkPolicies:
                   description: >-
                     Whether the network plugin enforces NetworkPolicies, which no API tells. LimitTraffic needs Enforced:

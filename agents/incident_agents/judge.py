@@ -146,6 +146,8 @@ def _require_same(plan: Plan, mine: Plan, book: Rulebook) -> None:
     """Raises ``Refusal`` where the plan differs from one's own by more than wording and time."""
     if (plan.verification, plan.proposal_only) != (mine.verification, mine.proposal_only):
         raise Refusal("Differs", "success is measured in another way, or the plan is for people only")
+    if mine.approval_reason and not plan.approval_reason:
+        raise Refusal("Differs", f"the plan must require approval: {mine.approval_reason}")
     if len(plan.steps) < len(mine.steps) or len(_writes(plan)) != len(_writes(mine)):
         raise Refusal("Differs", f"there are {len(mine.steps)} steps, not {len(plan.steps)}")
     for step, own in zip(_writes(plan), _writes(mine), strict=True):

@@ -20,7 +20,7 @@ from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.kinds import INCIDENT, REMEDIATION_POLICY
 from incident_commander.api.names import agent_field_manager, statement_annotation, vote_annotation
 from incident_commander.api.plan import Plan
-from incident_commander.api.policy import Mode, RemediationPolicy
+from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Body, Statement, Vote
 from incident_commander.consensus.citation import refutable
@@ -28,6 +28,7 @@ from incident_commander.consensus.digest import plan_digest
 from incident_commander.consensus.envelope import key_counts, open_envelope, open_signed, sign
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import InvalidStatement, NotFound
+from incident_commander.planning.policy import needs_approval
 from incident_commander.ports import Clock, Cluster, PatchType, Telemetry, Uncounted
 
 STATEMENT_VALIDITY = timedelta(hours=6)
@@ -210,7 +211,7 @@ class AgentRunner:
 
     async def _vote_validity(self, incident: Incident) -> timedelta:
         """A vote must outlive the wait for a person's approval, where one is needed."""
-        if incident.status.mode != Mode.APPROVE:
+        if not needs_approval(incident.status.mode, incident.status.plan):
             return VOTE_VALIDITY
         # A merged policy is named after all that it is made of.
         names = incident.status.policy.split("+")

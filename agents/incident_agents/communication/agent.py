@@ -39,4 +39,4 @@ class CommunicationAgent:
         if ref is not None and ref.namespace and ref.namespace in book.namespaces:
             objects["namespace"] = book.namespaces[ref.namespace]
         told = account(case, plan, book.policy, found, objects)
-        return replace(vote(book.policy, found), aside=told)
+        return replace(vote(book.policy, found, plan), aside=told)

@@ -15,7 +15,7 @@ from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.statement import Account, Severity
 from incident_commander.evidence.owners import TEAM_KEYS, teams
 from incident_commander.guards.guard import GuardVerdict
-from incident_commander.planning.policy import mode_of
+from incident_commander.planning.policy import mode_of, needs_approval
 from incident_commander.ports import Object
 
 
@@ -27,7 +27,7 @@ def account(
     return Account(
         story=f"{_verdict(plan, policy, found)}\n{after}"[:8192],
         audience=audience(case.incident, objects),
-        approval_required=mode_of(policy) is Mode.APPROVE,
+        approval_required=needs_approval(mode_of(policy), plan),
         hold=found.message[:1024] if found is not None else "",
     )
 
@@ -46,7 +46,7 @@ def _verdict(plan: Plan, policy: RemediationPolicy | None, found: GuardVerdict |
         return f"Recommended: {what}"
     if found is not None:
         return f"Held back ({found.reason}): {what}\nIn the way: {found.message}"
-    return f"{'Waiting for approval' if mode_of(policy) is Mode.APPROVE else 'About to be done'}: {what}"
+    return f"{'Waiting for approval' if needs_approval(mode_of(policy), plan) else 'About to be done'}: {what}"
 
 
 def _next(plan: Plan, policy: RemediationPolicy | None) -> str:
@@ -54,7 +54,7 @@ def _next(plan: Plan, policy: RemediationPolicy | None) -> str:
     if mode_of(policy) is Mode.OBSERVE:
         return "Next: nothing is changed; a person may do it."
     measured = f"measured for {window}; if it does not help it is taken back"
-    if mode_of(policy) is Mode.APPROVE and policy is not None:
+    if needs_approval(mode_of(policy), plan) and policy is not None:
         limit = duration(policy.spec.approval.expires_after_seconds)
         return f"Next: a person decides within {limit}, otherwise nothing is done; then it is {measured}."
     return f"Next: done as soon as a quorum agrees, then {measured}."

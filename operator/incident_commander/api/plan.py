@@ -197,6 +197,8 @@ class Plan(Model):
     """True for a GitOps-owned target: the plan is shown to people and never executed."""
     proposal_reason: Text = ""
     """Why it is a proposal only."""
+    approval_reason: Text | None = None
+    """Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides."""
     summary: LongText = ""
     """For people; not part of the digest."""
 

@@ -172,6 +172,15 @@ class GitOps(enum.StrEnum):
     PATCH = "Patch"
 
 
+class UserEdits(enum.StrEnum):
+    """How mode Auto treats a plan that reverts or counteracts a user's valid edit, such as a scale-down or a lowered
+    limit. RequireApproval waits for approval; Override executes the plan automatically.
+    """
+
+    REQUIRE_APPROVAL = "RequireApproval"
+    OVERRIDE = "Override"
+
+
 class NetworkPolicies(enum.StrEnum):
     """Whether the network plugin enforces NetworkPolicies, which no API tells. LimitTraffic needs Enforced: elsewhere
     its NetworkPolicy would be stored and do nothing.
@@ -204,6 +213,7 @@ class RemediationPolicySpec(Model):
     approval: ApprovalPolicy = ApprovalPolicy()
     consensus: ConsensusPolicy = ConsensusPolicy()
     git_ops: GitOps = GitOps.PROPOSE
+    user_edits: UserEdits = UserEdits.REQUIRE_APPROVAL
     network_policies: NetworkPolicies = NetworkPolicies.UNKNOWN
 
 

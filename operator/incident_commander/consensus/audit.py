@@ -231,7 +231,7 @@ def _round(certificate: Certificate, incident: Incident) -> Finding:
 def _approval(plan: Plan, incident: Incident) -> Iterator[Finding]:
     acted = [a for a in _attempts(plan, incident) if a.steps]
     approval = incident.spec.approval
-    if incident.status.mode != Mode.APPROVE or not acted:
+    if (incident.status.mode != Mode.APPROVE and plan.approval_reason is None) or not acted:
         return
     claim = "a person approved exactly this plan before it was carried out"
     if approval is None:

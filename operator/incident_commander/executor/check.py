@@ -131,6 +131,7 @@ def judge(
             policy=surroundings.policy,
             namespace=surroundings.namespace,
             related=surroundings.situation.related,
+            versions=surroundings.situation.versions,
             history=[past for past in history if (past.incident_uid, past.attempt.id) != (uid, own_id)],
             taken_over=taken_over,
             breaker=found.breaker,

@@ -1,22 +1,26 @@
-"""In mode Approve, a person has approved exactly this plan, in time."""
+"""A plan that needs approval has an unexpired approval for its exact digest."""
 
 from __future__ import annotations
 
+from incident_commander.actions.action import Situation
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander.planning.intent import find_step_conflict
 
 
 def approved(given: GuardInput) -> GuardVerdict:
     """Who approved is proven by admission (``spec.approval.approver`` equals the request's user)."""
     if given.policy is None:
         return deny("NoPolicy", "no policy says whether an approval is needed")
-    if given.policy.spec.mode is Mode.AUTO:
+    situation = Situation(given.target, given.related, versions=given.versions)
+    reason = given.plan.approval_reason or find_step_conflict(given.step, situation, given.policy, given.plan.issued_at)
+    if given.policy.spec.mode is Mode.AUTO and reason is None:
         return allow("NotNeeded", "mode Auto")
     approval, state = given.incident.spec.approval, given.incident.status.approval
     digest = given.plan.digest
     if approval is None:
-        return deny(Reason.NOT_APPROVED, "the policy wants the approval of a person, and nobody has given it")
+        return deny(Reason.NOT_APPROVED, f"approval is missing: {reason or 'the policy requires it'}")
     if not digest or approval.plan_digest != digest:
         return deny("ApprovalForOtherPlan", f"the approval is for {approval.plan_digest[:19]}…, not for this plan")
     if approval.decision != "Approve":

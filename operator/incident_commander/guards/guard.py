@@ -9,7 +9,7 @@ from datetime import datetime
 from incident_commander.api.incident import Attempt, Claim, GuardResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
-from incident_commander.ports import Object
+from incident_commander.ports import Object, Version
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +67,8 @@ class GuardInput:
     """Actions that this installation does not enable."""
     undoing: bool = False
     """Taking back our own change: attempts, cool-down, budget and freeze windows do not hold it up."""
+    versions: Sequence[Version] | None = None
+    """The target's versions from the change journals, newest first; None if they are unavailable."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -23,6 +23,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import target_of
 from incident_commander.planning import template
 from incident_commander.planning.data import require_data_kept
+from incident_commander.planning.intent import find_intent_conflict
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.preconditions import require
 from incident_commander.planning.provenance import BY_FACT, eviction_name
@@ -217,24 +218,25 @@ def derive(
             _allow(policy, ActionName.EVICT_POD)
             steps += _evictions(_situation(situations, steps[-1].target), situations, policy, issued_at)
     proposal = _proposal(steps, situations)
-    plan = with_digest(
-        Plan(
-            incident_uid=incident.metadata.uid,
-            issued_at=issued_at,
-            runbook=runbook.metadata.name,
-            cause=hypothesis.cause,
-            object=about or incident_ref(incident),
-            steps=steps,
-            verification=merge_verification(runbook.spec.verification, policy),
-            risk=max((s.risk for s in steps), key=_RISKS.index),
-            proposal_only=bool(proposal),
-            proposal_reason=proposal[:1024],
-            summary=_summary(steps),
-        )
+    plan = Plan(
+        incident_uid=incident.metadata.uid,
+        issued_at=issued_at,
+        runbook=runbook.metadata.name,
+        cause=hypothesis.cause,
+        object=about or incident_ref(incident),
+        steps=steps,
+        verification=merge_verification(runbook.spec.verification, policy),
+        risk=max((s.risk for s in steps), key=_RISKS.index),
+        proposal_only=bool(proposal),
+        proposal_reason=proposal[:1024],
+        summary=_summary(steps),
     )
     require_data_kept(plan, hypothesis, situations, policy)
     require_sure(plan, hypothesis, situations, policy)
-    return plan
+    reasons = [
+        find_intent_conflict(plan, situations, policy),
+    ]
+    return with_digest(plan.model_copy(update={"approval_reason": "; ".join(filter(None, reasons))[:1024] or None}))
 
 
 def _step(

@@ -11,7 +11,7 @@ from pydantic import ValidationError
 
 from incident_commander.actions.action import Bounds
 from incident_commander.api.meta import ObjectMeta
-from incident_commander.api.plan import ActionName
+from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.policy import (
     ApprovalPolicy,
     ConsensusPolicy,
@@ -23,6 +23,7 @@ from incident_commander.api.policy import (
     PolicyMatch,
     RemediationPolicy,
     RemediationPolicySpec,
+    UserEdits,
     VerificationPolicy,
 )
 from incident_commander.api.quantity import parse_quantity
@@ -68,6 +69,11 @@ def select_policy(
 def mode_of(policy: RemediationPolicy | None) -> Mode:
     """What the policy that rules a target allows; without one it is observed."""
     return policy.spec.mode if policy is not None else Mode.OBSERVE
+
+
+def needs_approval(mode: str, plan: Plan | None) -> bool:
+    """Return True if the plan must be approved before it is executed in this mode."""
+    return mode == Mode.APPROVE or (mode == Mode.AUTO and plan is not None and plan.approval_reason is not None)
 
 
 def names_of(effective: str) -> list[str]:
@@ -148,6 +154,7 @@ def _strictest(one: RemediationPolicySpec, other: RemediationPolicySpec) -> Reme
         if NetworkPolicies.UNKNOWN in (one.network_policies, other.network_policies)
         else NetworkPolicies.ENFORCED,
         git_ops=GitOps.PROPOSE if GitOps.PROPOSE in (one.git_ops, other.git_ops) else GitOps.PATCH,
+        user_edits=one.user_edits if one.user_edits is other.user_edits else UserEdits.REQUIRE_APPROVAL,
     )
 
 

@@ -25,6 +25,8 @@ def plan_diff(plan: Plan) -> RenderableType:
     ]
     if plan.proposal_only:
         parts.append(styled(f"Proposal only: {plan.proposal_reason}", "yellow"))
+    elif plan.approval_reason:
+        parts.append(styled(f"Needs approval: {plan.approval_reason}", "yellow"))
     for number, step in enumerate(plan.steps, 1):
         undo = "can be undone" if step.undo.possible else f"cannot be undone: {step.undo.reason or 'no reason given'}"
         target = f"{step.target}/{step.subresource}" if step.subresource else f"{step.target}"

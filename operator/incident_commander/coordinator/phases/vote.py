@@ -33,6 +33,7 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.errors import InvalidStatement
 from incident_commander.guards.chain import PASSING
+from incident_commander.planning.policy import needs_approval
 
 
 def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
@@ -95,7 +96,8 @@ def count(view: View) -> Transition:
     waiting = {m.agent for m in consensus.members} - {v.agent for v in votes}
     if result.decision is RoundDecision.CERTIFIED and waiting and not view.overdue:
         settings, latest = view.settings, max(vote.at for vote in votes)
-        patience = settings.vote_grace_seconds if view.mode is Mode.AUTO else settings.unhurried_grace_seconds
+        automatic = view.mode is Mode.AUTO and not needs_approval(view.mode, status.plan)
+        patience = settings.vote_grace_seconds if automatic else settings.unhurried_grace_seconds
         grace = (latest + timedelta(seconds=patience) - view.now).total_seconds()
         if grace > 0:
             return draft.done(min(grace, view.until_deadline()))
@@ -178,9 +180,7 @@ def _certified(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], 
     message = f"{result.approvals} of {len(status.consensus.members)} approve, {status.consensus.quorum} were needed"
     draft.condition(ConditionType.CONSENSUS_REACHED, True, Reason.QUORUM_REACHED, message)
     draft.tell(Reason.QUORUM_REACHED, message)
-    if view.mode is Mode.AUTO:
-        return execute(view, draft, Reason.APPROVED_BY_POLICY, "the policy's mode is Auto")
-    if view.mode is Mode.APPROVE:
+    if needs_approval(view.mode, plan):
         seconds = view.policy.spec.approval.expires_after_seconds if view.policy else 0
         deadline = min(view.after(seconds), proof.expires_at)
         draft.set(
@@ -189,11 +189,13 @@ def _certified(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], 
             approval=ApprovalState(required=True, plan_digest=plan.digest, expires_at=deadline),
             message=f"waiting for a person to approve {plan.digest[:19]}…: {plan.summary}"[:1024],
         )
-        draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_REQUIRED, plan.summary)
+        draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_REQUIRED, plan.approval_reason or plan.summary)
         draft.tell(
             Reason.APPROVAL_REQUIRED, f"approve or reject until {deadline:%H:%M:%S} UTC ({message}): {plan.summary}"
         )
         return draft.done(min(float(seconds), view.settings.look_seconds))
+    if view.mode is Mode.AUTO:
+        return execute(view, draft, Reason.APPROVED_BY_POLICY, "the policy's mode is Auto")
     return _recommend(view, draft, plan)
 
 

@@ -38,6 +38,8 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
     if plan.proposal_only:
         yield "In git", plan.proposal_reason
         return
+    if plan.approval_reason:
+        yield "Caution", plan.approval_reason
     final = next((step for step in steps if not step.undo.possible), None)
     seconds = plan.verification.window_seconds
     window = f"{seconds} s" if seconds % 60 else f"{seconds // 60} min"
