@@ -84,6 +84,8 @@ class Decision:
     create: Create | None = None
     joins: bool = False
     """Whether alerts that were not known before are written into an Incident that is stored already."""
+    extends_ended: bool = False
+    """Whether an ended Incident takes a new firing. That is only right if ``Lane.revision`` is current."""
 
 
 def decide(
@@ -104,9 +106,11 @@ def decide(
     ``startsAt``: a repeat or its resolution), none that fires although it ended as healed; and, while people have it
     (``Known.handed_over``), another alert of the same trouble, or one of its own that had resolved: it ended with a
     known cause, the alert began at most five minutes after the end, and is not more severe than the Incident, whose
-    severity stays. One of its own that comes back within ``QUIET`` has an Incident go on in which nothing was done
-    (``Known.goes_on``). Whatever else fires is a new Incident, to be diagnosed. A storm that goes on after its Incident
-    has ended, which takes no diagnosis, so opens one Incident in five minutes.
+    severity stays. A recurrence within ``QUIET`` reopens an Incident that attempted no fix (``Known.goes_on``).
+    An ended Incident takes no new firing once its target runs another revision.
+
+    Whatever else fires is a new Incident, to be diagnosed. A storm that goes on after its Incident has ended, which
+    takes no diagnosis, so opens one Incident in five minutes.
     """
     stored = [Draft.of(known, lane) for known in knowns]
     home = home_of(knowns, lane.hash)
@@ -122,11 +126,11 @@ def decide(
     for group_key, count in truncated.items():
         if not any(_counts_truncated(draft, group_key, count) for draft in drafts):
             counting.omitted = counting.omitted.with_truncated(group_key, count)
-    fates = {place: _place(arrival.alert, into, drafts, ended) for place, arrival in arrivals.items()}
+    fates = {place: _place(arrival.alert, into, drafts, ended, lane.revision) for place, arrival in arrivals.items()}
     if into.changed:
         # What was over before anything fired here is kept beside it, in whatever order they came.
         over = [place for place, (fate, _) in fates.items() if fate is Fate.ALREADY_OVER]
-        fates |= {place: _place(arrivals[place].alert, into, drafts, ended) for place in over}
+        fates |= {place: _place(arrivals[place].alert, into, drafts, ended, lane.revision) for place in over}
     decision = Decision()
     for draft in drafts:
         mine = {place: fate for place, (fate, of) in fates.items() if of is draft}
@@ -136,6 +140,8 @@ def decide(
         elif draft.changed:
             decision.patches.append(Patch(draft.base, patch_of(draft, draft.base), mine))
             decision.joins |= bool(draft.added) or draft.omitted != draft.base.omitted
+            takes_firing = any(fate in (Fate.JOINED, Fate.UPDATED, Fate.COUNTED) for fate in mine.values())
+            decision.extends_ended |= takes_firing and not draft.base.open
         else:
             decision.settled.update({place: (fate, draft.base.key) for place, fate in mine.items()})
     decision.settled.update({place: (fate, "") for place, (fate, of) in fates.items() if of is None})
@@ -184,10 +190,32 @@ def _comes_back(alert: Alert, known: Known) -> bool:
     return not more_severe and alert.starts_at - (entry.ends_at or entry.starts_at) <= QUIET
 
 
-def _place_in_ended(alert: Alert, draft: Draft, known: Known) -> Fate | None:
+def _is_recurrence(alert: Alert, known: Known) -> bool:
+    """Return True if an alert with a new fingerprint may be the ended Incident's fault recurring.
+
+    Replacement pods have new fingerprints. The coordinator diagnoses again to check that the cause is the same.
+    """
+    if not known.goes_on or not known.alerts or known.finished_at is None or alert.starts_at <= known.finished_at:
+        return False
+    if highest((known.severity, severity_of(alert.labels))) is not known.severity:
+        return False
+    entries = known.alerts.values()
+    recovered = not any(entry.firing for entry in entries)
+    another_pod = "pod" in alert.labels and any(entry.name == alert.name for entry in entries)
+    last_activity = max(known.finished_at, *(entry.ends_at or entry.starts_at for entry in entries))
+    return (recovered or another_pod) and alert.starts_at - last_activity <= QUIET
+
+
+def _place_in_ended(alert: Alert, draft: Draft, known: Known, revision: str) -> Fate | None:
     """What an ended Incident that people have makes of an alert that it does not hold as it is; None: nothing."""
     firing = alert.status is AlertStatus.FIRING
     state = draft.state_of(alert.fingerprint)
+    if firing and not known.covers_revision(revision):
+        return Fate.UNCHANGED if state is not None and sent_start(alert) < state.starts_at else None
+    # An alert that is only counted would not trigger a new diagnosis.
+    if firing and state is None and _is_recurrence(alert, known) and draft.has_capacity(alert):
+        draft.record(alert)
+        return Fate.JOINED
     if firing and _comes_back(alert, known):
         draft.update(alert)
         return Fate.UPDATED
@@ -209,9 +237,11 @@ def _place_in_ended(alert: Alert, draft: Draft, known: Known) -> Fate | None:
     return None
 
 
-def _place(alert: Alert, into: Draft, drafts: Sequence[Draft], ended: Sequence[Draft]) -> tuple[Fate, Draft | None]:
+def _place(
+    alert: Alert, into: Draft, drafts: Sequence[Draft], ended: Sequence[Draft], revision: str
+) -> tuple[Fate, Draft | None]:
     """Put the alert into a draft. ``drafts`` begins with ``into``, which new alerts join; people have ``ended``."""
-    if (again := _place_again(alert, drafts)) is not None:
+    if (again := _place_again(alert, drafts, revision)) is not None:
         return again
     firing = alert.status is AlertStatus.FIRING
     recorded = into.state_of(alert.fingerprint)
@@ -222,7 +252,7 @@ def _place(alert: Alert, into: Draft, drafts: Sequence[Draft], ended: Sequence[D
         return (Fate.UPDATED if firing else Fate.RESOLVED), into
     if into.base is None:
         for draft in ended:
-            if draft.base is not None and (fate := _place_in_ended(alert, draft, draft.base)) is not None:
+            if draft.base is not None and (fate := _place_in_ended(alert, draft, draft.base, revision)) is not None:
                 return fate, draft
         if not firing and not into.changed:
             return Fate.ALREADY_OVER, None
@@ -231,7 +261,7 @@ def _place(alert: Alert, into: Draft, drafts: Sequence[Draft], ended: Sequence[D
     return Fate.COUNTED, into
 
 
-def _place_again(alert: Alert, drafts: Sequence[Draft]) -> tuple[Fate, Draft] | None:
+def _place_again(alert: Alert, drafts: Sequence[Draft], revision: str) -> tuple[Fate, Draft] | None:
     """What becomes of an alert that was told before with the same start; None for one that was not."""
     firing = alert.status is AlertStatus.FIRING
     key = _key(alert, drafts)
@@ -245,7 +275,11 @@ def _place_again(alert: Alert, drafts: Sequence[Draft]) -> tuple[Fate, Draft] | 
             if not firing:
                 draft.resolve(alert)
                 return Fate.RESOLVED, draft
-            if draft.base is None or draft.base.open or draft.base.handed_over:
+            if (
+                draft.base is None
+                or draft.base.open
+                or (draft.base.handed_over and draft.base.covers_revision(revision))
+            ):
                 draft.update(alert)
                 return Fate.UPDATED, draft
         elif draft.omitted.holds(key):

@@ -18,6 +18,8 @@ class Lane:
     hash: str
     target: TargetRef | None = field(default=None, compare=False)
     storm: bool = field(default=False, compare=False)
+    revision: str = field(default="", compare=False)
+    """The target's current revision digest; empty if it has none or was not read."""
 
     @classmethod
     def of_target(cls, namespace: str, target: TargetRef) -> Lane:

@@ -17,6 +17,7 @@ from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.fingerprint import firing_key
 from incident_commander.intake.known import Known, KnownAlert
 from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
+from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 from incident_commander.intake.severity import highest, severity_of
 from incident_commander.intake.skew import said_of, sent_start, skewed_fields
 from incident_commander.ports import Object
@@ -76,17 +77,18 @@ class Draft:
         stored = self.base.alerts.get(fingerprint) if self.base is not None else None
         return AlertState(stored.starts_at, stored.firing) if stored is not None else None
 
+    def has_capacity(self, alert: Alert) -> bool:
+        """Return True if the alert fits within the list's count and size limits."""
+        count, size = (self.base.places or 0, self.base.weight) if self.base is not None else (0, 0)
+        return count + len(self.added) < self.limit and size + self.weight + _estimate_bytes(alert) <= ALERTS_BYTES
+
     def record(self, alert: Alert) -> bool:
         """Put a new alert into the list, or count it when there is no room; whether it was recorded."""
         self._raise_severity(alert)
-        taken = (self.base.places or 0) if self.base is not None else 0
-        if taken + len(self.added) < self.limit:
-            heavier = weight(alert.labels, alert.annotations) + len(alert.generator_url)
-            held = self.weight + (self.base.weight if self.base is not None else 0)
-            if held + heavier <= ALERTS_BYTES:
-                self.added[alert.fingerprint] = alert
-                self.weight += heavier
-                return True
+        if self.has_capacity(alert):
+            self.added[alert.fingerprint] = alert
+            self.weight += _estimate_bytes(alert)
+            return True
         self.omitted = self.omitted.with_firing(firing_key(alert.fingerprint, sent_start(alert)))
         return False
 
@@ -113,6 +115,10 @@ class Draft:
     def _raise_severity(self, alert: Alert) -> None:
         if alert.status is AlertStatus.FIRING and (self.base is None or self.base.open):
             self.severity = highest((self.severity, severity_of(alert.labels)))
+
+
+def _estimate_bytes(alert: Alert) -> int:
+    return weight(alert.labels, alert.annotations) + len(alert.generator_url)
 
 
 def patch_of(draft: Draft, base: Known) -> list[dict[str, Any]]:
@@ -163,6 +169,7 @@ def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
     """The Incident to create."""
     alerts = list(draft.added.values())
     labels = {LABEL_TARGET_HASH: lane.hash} | ({LABEL_STORM: "true"} if lane.storm else {})
+    revision = {ANNOTATION_TARGET_REVISION: lane.revision} if lane.revision else {}
     spec = IncidentSpec(
         alerts=alerts,
         omitted_alerts=draft.omitted.total,
@@ -178,7 +185,7 @@ def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
             "namespace": lane.namespace,
             "labels": labels,
             # Always there, so that a patch never has to make the map, which agents write to as well.
-            "annotations": {ANNOTATION_OMITTED: draft.omitted.to_text()},
+            "annotations": {ANNOTATION_OMITTED: draft.omitted.to_text()} | revision,
         },
         spec=spec.to_json(),
     )

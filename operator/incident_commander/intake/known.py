@@ -8,13 +8,14 @@ from datetime import datetime
 from typing import Any
 
 from incident_commander.api.causes import Cause
-from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.incident import Outcome, Phase, StepOutcome
 from incident_commander.api.names import LABEL_RESTORED, LABEL_TARGET_HASH
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Severity
 from incident_commander.evidence import fields
 from incident_commander.intake.bounds import weight
 from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
+from incident_commander.intake.revision import ANNOTATION_TARGET_REVISION
 from incident_commander.intake.skew import SENT_START, start_of
 from incident_commander.ports import Object
 
@@ -22,6 +23,8 @@ _TERMINAL = frozenset(phase.value for phase in Phase if phase.terminal)
 _SURE = 50
 """Confidence, in percent, from which on a cause explains more than the alert that it was found for."""
 _HANDED_OVER = frozenset({Outcome.RECOMMENDED.value, Outcome.REJECTED.value, Outcome.ROLLED_BACK.value})
+REOPENABLE_OUTCOMES = frozenset({Outcome.RECOMMENDED, Outcome.REJECTED})
+"""Outcomes of Closed Incidents that a recurrence reopens, as it reopens Escalated ones."""
 
 _OVER_UNPROVEN = frozenset({Reason.CHANGED_SINCE.value, Reason.VERIFICATION_INCONCLUSIVE.value})
 """Why an Incident was closed whose alerts were over, though nobody calls it healed."""
@@ -38,6 +41,7 @@ class KnownAlert:
     annotated: bool
     """Whether it has a map of annotations."""
     ends_at: datetime | None = None
+    name: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,6 +80,13 @@ class Known:
     omitted: Omitted
     annotated: bool
     """Whether ``metadata.annotations`` exists."""
+    finished_at: datetime | None = None
+    revision: str = ""
+    """Digest of the target revision that the Incident is about; empty if unknown."""
+
+    def covers_revision(self, revision: str) -> bool:
+        """Return False if the Incident has ended and its target is known to run another revision now."""
+        return self.open or not (revision and self.revision) or revision == self.revision
 
     @property
     def listens(self) -> bool:
@@ -116,6 +127,19 @@ def known_incident(obj: Object) -> Known:
         severity=_severity(spec.get("severity")),
         omitted=Omitted.from_text(str(annotations.get(ANNOTATION_OMITTED, "{}")), _count(spec.get("omittedAlerts"))),
         annotated=isinstance(meta.get("annotations"), dict),
+        finished_at=fields.moment(obj, "status", "finishedAt"),
+        revision="" if _has_template_fix(obj) else fields.text(annotations, ANNOTATION_TARGET_REVISION),
+    )
+
+
+def _has_template_fix(obj: Object) -> bool:
+    """Return True if a fix changed the pod template and is still applied, which outdates the recorded revision."""
+    return any(
+        "/spec/template" in fields.text(operation, "path")
+        for attempt in fields.items(obj, "status", "execution", "attempts")
+        for step in fields.items(attempt, "steps")
+        if step.get("outcome") == StepOutcome.APPLIED
+        for operation in fields.items(step, "operations")
     )
 
 
@@ -132,7 +156,7 @@ def _healed(obj: Object) -> bool:
 def _goes_on(obj: Object) -> bool:
     """As ``coordinator.phases.again`` sees it. A storm is not diagnosed."""
     status = fields.mapping(obj, "status")
-    ended = status.get("phase") == Phase.ESCALATED.value or status.get("outcome") == Outcome.RECOMMENDED.value
+    ended = status.get("phase") == Phase.ESCALATED.value or status.get("outcome") in REOPENABLE_OUTCOMES
     acted = fields.items(status, "execution", "attempts")
     return ended and not acted and fields.mapping(obj, "spec").get("storm") is not True and _about_it_still(status)
 
@@ -181,6 +205,7 @@ def _alerts(listed: Sequence[Any]) -> dict[str, KnownAlert]:
                 entry.get("status") != "resolved",
                 isinstance(entry.get("annotations"), dict),
                 fields.moment(entry, "endsAt"),
+                fields.text(entry, "labels", "alertname"),
             )
     return found
 

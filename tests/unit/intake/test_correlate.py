@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import itertools
+from dataclasses import replace
 
 import jsonpatch
 import pytest
@@ -182,6 +183,39 @@ class TestAnotherAlertOfWhatPeopleHave:
         board = self.escalated()
         assert board.send(alert("a1"), truncated=3) == [Fate.UNCHANGED]
         assert [stored.spec.omitted_alerts for stored in board.specs] == [3]
+
+
+class TestAfterRecovery:
+    @staticmethod
+    def recover(alerts: int = 1) -> Board:
+        board = Board(replace(LANE, revision="r1"))
+        board.send(*(alert(f"a{n}") for n in range(alerts)))
+        board.escalate()
+        board.send(*(alert(f"a{n}", resolved=True) for n in range(alerts)))
+        return board
+
+    @pytest.mark.parametrize(
+        ("fingerprint", "revision", "fate"),
+        [
+            ("a0", "r1", Fate.UPDATED),
+            ("new", "r1", Fate.JOINED),
+            ("a0", "", Fate.UPDATED),
+            ("a0", "r2", Fate.CREATED),
+            ("new", "r2", Fate.CREATED),
+        ],
+    )
+    def test_a_new_revision_is_a_new_incident(self, fingerprint: str, revision: str, fate: Fate) -> None:
+        board = self.recover()
+        board.lane = replace(LANE, revision=revision)
+        assert board.send(alert(fingerprint, at=420)) == [fate]
+        assert board.send(alert(fingerprint, at=420)) == [Fate.UNCHANGED]
+
+    @pytest.mark.parametrize("firing", [alert("new", at=661), alert("new", at=420, severity="critical")])
+    def test_a_late_or_more_severe_alert_is_a_new_incident(self, firing: Alert) -> None:
+        assert self.recover().send(firing) == [Fate.CREATED]
+
+    def test_a_full_incident_does_not_hide_a_recurrence(self) -> None:
+        assert self.recover(alerts=50).send(alert("new", at=420)) == [Fate.CREATED]
 
 
 class TestARepeatedAlert:

@@ -5,12 +5,13 @@ from __future__ import annotations
 from datetime import datetime
 
 from incident_commander.api.conditions import ConditionType
-from incident_commander.api.incident import AlertStatus, Incident, Outcome, Phase
+from incident_commander.api.incident import AlertStatus, Incident, Phase
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Hypothesis
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.intake.correlate import AFTERMATH, QUIET
+from incident_commander.intake.known import REOPENABLE_OUTCOMES
 
 _ASKS = "it fires again: diagnosis is asked whether the cause is the same"
 
@@ -18,8 +19,8 @@ _ASKS = "it fires again: diagnosis is asked whether the cause is the same"
 def came_back(incident: Incident) -> bool:
     """Whether something fires that began after the end, and that what fired by then does not explain."""
     status, spec = incident.status, incident.spec
-    with_people = status.phase is Phase.ESCALATED or status.outcome is Outcome.RECOMMENDED
-    if not with_people or status.finished_at is None or status.execution.attempts or spec.storm or spec.claim:
+    with_people = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
+    if not with_people or status.finished_at is None or status.execution.attempts or spec.storm:
         return False
     firing = [alert.starts_at for alert in spec.alerts if alert.status is AlertStatus.FIRING]
     return bool(firing) and (min(firing) > status.finished_at or max(firing) > status.finished_at + AFTERMATH)
@@ -47,8 +48,20 @@ def as_before(view: View, draft: Draft, best: Hypothesis) -> Transition | None:
     told = status.hypotheses[0] if status.hypotheses else None
     if end is None or told is None or (told.cause, str(told.object)) != (best.cause, str(best.object)):
         return None
+    if _may_have_new_fix(view):
+        return None
     draft.set(phase=end.phase, outcome=end.outcome, message=end.message, finished_at=view.now, deadline=None)
     return draft.condition(ConditionType.RESOLVED, False, Reason(end.reason), end.message).done()
+
+
+def _may_have_new_fix(view: View) -> bool:
+    """Return True if no fix was available before, and one is proposed now or the proposal is still due."""
+    earlier = view.incident.status.plan
+    if view.incident.spec.target_ref is None or (earlier is not None and not earlier.only_asks):
+        return False
+    if view.proposal is None:
+        return not view.overdue
+    return earlier is not None and any(not plan.only_asks for plan in view.proposal.plans[:1])
 
 
 def quiet_in(incident: Incident, now: datetime) -> float:

@@ -151,6 +151,9 @@ class Committer:
         found = [*state.by_name, *reading.knowns, *(newest.knowns if newest is not None else ())]
         knowns = list({known.key: known for known in found}.values())
         decision = await _decided(lane, knowns, batch, take_new=state.admitted is not False)
+        if decision.extends_ended and (current := await self._present(lane)).revision != lane.revision:
+            lane = current
+            decision = await _decided(lane, knowns, batch, take_new=state.admitted is not False)
         if state.admitted is None and (decision.create is not None or decision.joins):
             admits = self._storms.admits_incident if decision.create is not None else self._storms.admits_join
             state.admitted = admits(lane.namespace, self._clock.now())

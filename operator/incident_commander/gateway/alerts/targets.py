@@ -14,6 +14,7 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.evidence import fields, owners
 from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.intake.correlation_key import Lane
+from incident_commander.intake.revision import revision_digest
 from incident_commander.intake.storm import StormControl
 from incident_commander.intake.target import Candidates
 from incident_commander.ports import Clock, Cluster, Object
@@ -43,6 +44,7 @@ class _Sighting:
     ref: TargetRef
     above: _Step | None
     at: datetime
+    revision: str = ""
 
 
 class TargetFinder:
@@ -123,7 +125,7 @@ class TargetFinder:
         return Lane.of_labels(home, labels)
 
     async def present(self, lane: Lane) -> Lane:
-        """The lane with its target as it is now, for a new Incident: it may have been made anew since it was seen.
+        """Return the lane with its target's current UID and revision; the cached ones may be outdated.
 
         Asks without waiting for a place among the requests: whoever creates an Incident has one.
         """
@@ -132,12 +134,11 @@ class TargetFinder:
             return lane
         named = target.model_copy(update={"uid": None})
         seen = self._sightings.peek(named)
-        if seen is not None and self._clock.now() - seen.at < _FRESH:
-            return lane
-        now = await self._read(named)
-        self._sightings.put(named, now)
+        if seen is None or self._clock.now() - seen.at >= _FRESH:
+            seen = await self._read(named)
+            self._sightings.put(named, seen)
         # What is gone stays the target: the alert began when it was there.
-        return lane if now is None or now.ref.uid in (None, target.uid) else replace(lane, target=now.ref)
+        return lane if seen is None or seen.ref.uid is None else replace(lane, target=seen.ref, revision=seen.revision)
 
     def forget_namespace(self, namespace: str) -> None:
         """It proved to be gone, or going."""
@@ -205,7 +206,7 @@ class TargetFinder:
         uid = (found.get("metadata") or {}).get("uid")
         # The UID tells it from an object of the same name that is made later.
         pinned = ref.model_copy(update={"uid": str(uid) if uid else None})
-        return _Sighting(pinned, _above(ref, found), self._clock.now())
+        return _Sighting(pinned, _above(ref, found), self._clock.now(), revision_digest(found))
 
 
 def _above(ref: TargetRef, obj: Object) -> _Step | None:
