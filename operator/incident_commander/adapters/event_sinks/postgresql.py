@@ -7,16 +7,17 @@ from __future__ import annotations
 
 import contextlib
 import re
-import ssl
 from collections.abc import AsyncIterator
 from typing import Any
 from urllib.parse import urlsplit
 
+from incident_commander.adapters.event_sinks.libpq import connect_arguments
 from incident_commander.adapters.options import installed, secret
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
 
 _SECONDS = 10.0
+_PAGE_ROWS = 100
 _TABLE = re.compile(r"[a-z_][a-z0-9_]{0,62}(\.[a-z_][a-z0-9_]{0,62})?", re.ASCII)
 
 
@@ -37,11 +38,15 @@ class Rows:
             return str(taken or await server.fetchval(there, *row[:2]))
 
     async def read(self) -> AsyncIterator[KeptEvent]:
-        """See ``ports.EventSink``."""
-        rows = f"SELECT incident, number, event FROM {self._table} ORDER BY incident, number"  # noqa: S608
-        async with self._connected() as server, server.transaction():
-            async for incident, number, event in server.cursor(rows):
-                yield KeptEvent(f"row {incident} {number}", event or "", incident, number)
+        """See ``ports.EventSink``. Pages by primary key: a cursor needs a named statement, which breaks PgBouncer."""
+        select = f"SELECT incident, number, event FROM {self._table}"  # noqa: S608
+        page = f"ORDER BY incident, number LIMIT {_PAGE_ROWS}"
+        async with self._connected() as server, server.transaction(isolation="repeatable_read", readonly=True):
+            rows = await server.fetch(f"{select} {page}")
+            while rows:
+                for incident, number, event in rows:
+                    yield KeptEvent(f"row {incident} {number}", event or "", incident, number)
+                rows = await server.fetch(f"{select} WHERE (incident, number) > ($1, $2) {page}", *rows[-1][:2])
 
     @contextlib.asynccontextmanager
     async def _connected(self) -> AsyncIterator[Any]:
@@ -51,10 +56,8 @@ class Rows:
         try:
             password = secret(self._options, "passwordFile") if "passwordFile" in self._options else None
             server = await asyncpg.connect(
-                _url(self._options),
+                **connect_arguments(_url(self._options), self._options.get("caFile"), _SECONDS),
                 password=password,
-                ssl=ssl.create_default_context(cafile=ca) if (ca := self._options.get("caFile")) else None,
-                timeout=_SECONDS,
                 command_timeout=_SECONDS,
                 statement_cache_size=0,  # PgBouncer may give the next statement to another session
             )
@@ -97,7 +100,7 @@ def _table(options: Options) -> str:
 
 def _check(options: Options) -> None:
     installed("asyncpg", "postgresql")
-    _url(options)
+    connect_arguments(_url(options), options.get("caFile"), _SECONDS)
     _table(options)
 
 
