@@ -75,7 +75,7 @@ def test_the_production_example_leaves_nodes_alone() -> None:
 def test_the_example_for_eks_goes_on_top_of_the_one_for_production() -> None:
     files = [part for name in ("production", "eks") for part in ("--values", str(CHART / "examples" / f"{name}.yaml"))]
     rendered = [m for m in yaml.safe_load_all(template(*files)) if m]
-    (account,) = [m for m in rendered if m["kind"] == "ServiceAccount" and m["metadata"]["name"] == "agent-diagnosis"]
+    (account,) = [m for m in rendered if m["kind"] == "ServiceAccount" and m["metadata"]["name"] == "coordinator"]
     assert "eks.amazonaws.com/role-arn" in account["metadata"]["annotations"]
     assert [m for m in rendered if m["kind"] == "Certificate"]
 

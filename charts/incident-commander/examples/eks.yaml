@@ -3,17 +3,13 @@
 #
 # EKS Pod Identity needs no annotation: associate a role with the ServiceAccount, for example
 #     aws eks create-pod-identity-association --cluster-name CLUSTER --namespace incident-commander \
-#       --service-account agent-diagnosis --role-arn arn:aws:iam::111122223333:role/incident-commander-diagnosis
+#       --service-account coordinator --role-arn arn:aws:iam::111122223333:role/incident-commander
 # IRSA does, on the identities that need a role and on no others:
 image:
   repository: 111122223333.dkr.ecr.eu-central-1.amazonaws.com/incident-commander
 imagePullSecrets: []
-agents:
-  diagnosis:
-    serviceAccountAnnotations:
-      eks.amazonaws.com/role-arn: arn:aws:iam::111122223333:role/incident-commander-diagnosis
-networkPolicies:
-  # The agent of EKS Pod Identity.
-  extraEgress:
-    - to: [{ipBlock: {cidr: 169.254.170.23/32}}]
-      ports: [{port: 80, protocol: TCP}]
+# The coordinator is the only component that calls AWS (Bedrock, SNS, SES, audit sinks); see docs/aws.md. When one of
+# these is configured, its NetworkPolicy also allows the EKS Pod Identity agent.
+coordinator:
+  serviceAccountAnnotations:
+    eks.amazonaws.com/role-arn: arn:aws:iam::111122223333:role/incident-commander

@@ -15,4 +15,4 @@ async def call(options: Options, service: str, region: str, operation: str, **ar
     try:
         await aws.request(options, service, region, operation, arguments, seconds=http.TIMEOUT_SECONDS)
     except aws.ServiceError as error:
-        raise NotDelivered(str(error), final=0 < error.status < 500 and not error.throttled) from error
+        raise NotDelivered(str(error), final=not error.is_transient) from error

@@ -12,7 +12,7 @@ from incident_commander.ports import Options
 _SECONDS = 10.0
 _NEVER = frozenset({"ValidationException", "InvalidArgument", "InvalidArgumentException", "EntityTooLarge"})
 """Refusals of this very event. All others may be mended: a right that is missing, a table that is not there yet."""
-REGION = re.compile(r"[a-z]{2}(-[a-z]+)+-\d", re.ASCII)
+REGION = re.compile(r"[a-z]{2,4}(-[a-z]+)+-\d{1,2}", re.ASCII)
 
 
 async def call(

@@ -89,7 +89,7 @@ def _check(options: Options) -> None:
     aws.check(options)
     required(options, "bucket")
     region, days = required(options, "region"), options.get("lockDays", "0")
-    if not amazon.REGION.fullmatch(region):
+    if "url" not in options and not amazon.REGION.fullmatch(region):
         raise ConfigurationError(f"region is {region!r}; it must be one such as eu-central-1")
     if not (days.isascii() and days.isdigit() and int(days) <= 36500):
         raise ConfigurationError(f"lockDays is {days!r}; it must be a number of days up to 36500, or left out")
