@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import asyncio
+import re
 import smtplib
 from collections.abc import Sequence
 from contextlib import closing, suppress
 from dataclasses import dataclass
 from email.errors import MessageError
-from email.headerregistry import Address
+from email.headerregistry import Address, BaseHeader, HeaderRegistry, MessageIDHeader
 from email.message import EmailMessage
-from email.policy import SMTP
+from email.policy import SMTP, EmailPolicy
 from email.utils import getaddresses
 from html import escape
 from pathlib import Path
+from typing import cast
 
 import structlog
 
@@ -34,7 +36,7 @@ _SETTINGS = {
     "user": "for servers that want a login",
     "passwordFile": "a file that holds its password",
     "from": "the sender's address",
-    "to": "one address or several, separated by commas",
+    "to": "one address or several, separated by commas or semicolons",
 }
 _COLOURS = {Tone.URGENT: "#b91c1c", Tone.PRESSING: "#b45309", Tone.CALM: "#2563eb", Tone.GOOD: "#15803d"}
 _log = structlog.get_logger("incident_commander.notifier")
@@ -78,7 +80,7 @@ def message(
 ) -> EmailMessage:
     """A whole message. Sent again it has the same ID, by which many servers drop the second one."""
     said = content(notice)
-    mail = EmailMessage(SMTP)
+    mail = EmailMessage(_policy())
     mail["Subject"] = line(said.verdict, _LONGEST_SUBJECT)
     mail["From"], mail["To"] = sender, tuple(recipients)
     mail["Date"] = notice.at
@@ -94,6 +96,13 @@ def message(
         main, _, sub = file.media_type.partition("/")
         mail.add_attachment(file.content, main, sub, filename=file.name)
     return mail
+
+
+def _policy() -> EmailPolicy:
+    """Return a policy that needs no 8BITMIME (RFC 6152) and never encodes a long ID in References (RFC 2047 §5)."""
+    headers = HeaderRegistry()
+    headers.map_to_type("references", cast("type[BaseHeader]", MessageIDHeader))
+    return SMTP.clone(cte_type="7bit", header_factory=headers)
 
 
 def _html(said: Content) -> str:
@@ -188,8 +197,10 @@ def people(options: Options) -> tuple[Address, list[Address]]:
 def _addresses(options: Options, name: str) -> list[Address]:
     """Such as ``Ada <ada@example.com>, bo@example.com``."""
     text = required(options, name)
+    # Outlook separates addresses with semicolons. Those in a quoted display name are kept.
+    separated = re.sub(r'("(?:\\.|[^"\\])*")|;', lambda match: match[1] or ",", text).rstrip(", ")
     try:
-        found = [Address(shown, addr_spec=address) for shown, address in getaddresses([text])]
+        found = [Address(shown, addr_spec=address) for shown, address in getaddresses([separated])]
     except (ValueError, IndexError, MessageError):  # Python 3.11 answers some nonsense with an IndexError
         found = []
     if not found or not all(one.username and one.domain for one in found):

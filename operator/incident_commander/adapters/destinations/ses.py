@@ -15,7 +15,7 @@ from incident_commander.ports import Driver, File, Notice, Options
 _SETTINGS = {
     "region": "where SES is used, for example eu-central-1",
     "from": "the sender's address, which SES has verified",
-    "to": "one address or several, separated by commas",
+    "to": "one address or several, separated by commas or semicolons",
     **aws.SETTINGS,
 }
 

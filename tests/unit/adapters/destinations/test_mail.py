@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.destinations.mail import DRIVER
+from incident_commander.adapters.destinations.mail import DRIVER, message, people
 from incident_commander.errors import ConfigurationError, NotDelivered
 from tests.unit.adapters.destinations.products.mail import MailServer
 from tests.unit.adapters.destinations.test_destinations import KEY, NOTICE
@@ -72,3 +72,17 @@ def test_what_is_wrong_is_said_at_the_start(changed: dict[str, str], said: str, 
 async def test_a_subject_in_any_script_arrives(server: MailServer, tmp_path: Path) -> None:
     await DRIVER.make(server.options(tmp_path, server.key)).send(replace(NOTICE, target="Bestellungen/Äpfel"), KEY)
     assert server.mails[0]["Subject"] == "Approval needed: ImageNotFound, Bestellungen/Äpfel in shop"
+
+
+def test_recipients_may_be_separated_by_semicolons() -> None:
+    _, to = people({"from": "ic@example.com", "to": '"Ada; SRE" <ada@example.com>; bo@example.com; '})
+    assert [(address.display_name, address.username) for address in to] == [("Ada; SRE", "ada"), ("", "bo")]
+
+
+def test_wire_format_is_seven_bit_with_unencoded_ids() -> None:
+    domain = f"{'d' * 50}.example.com"
+    notice = replace(NOTICE, name="", plan="a → b", changes=(), links=())
+    raw = message(notice, KEY, *people({"from": f"ic@{domain}", "to": "ada@example.com"})).as_bytes()
+    assert raw.isascii()
+    assert f"<{NOTICE.uid}@{domain}>".encode() in raw
+    assert f"<{NOTICE.uid}.7@{domain}>".encode() in raw
