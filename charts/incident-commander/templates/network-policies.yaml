@@ -1,3 +1,9 @@
+{{- /* The TCP port of a URL: the explicit one, or the default of its scheme. */ -}}
+{{- define "incident-commander.urlPort" -}}
+{{- $authority := regexReplaceAll "^[A-Za-z0-9]+://" . "" | regexFind "^[^/?#]*" -}}
+{{- $defaults := dict "https://" "443" "postgres://" "5432" "postgresql://" "5432" -}}
+{{- regexFind ":[0-9]+$" $authority | trimPrefix ":" | default (get $defaults (regexFind "^[a-z]+://" (lower .))) | default "80" -}}
+{{- end -}}
 {{- with .Values.networkPolicies }}
 {{- if .enabled }}
 # Every pod of the release: metrics may be read, DNS and the API server may be asked, nothing else. The policies add up.
@@ -33,6 +39,16 @@ spec:
         {{- range .apiServerPorts }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}
+    {{- $proxyPorts := list }}
+    {{- range $name, $value := $.Values.extraEnv }}
+    {{- if and $value (has (upper $name) (list "HTTP_PROXY" "HTTPS_PROXY")) }}
+    {{- $proxyPorts = append $proxyPorts (include "incident-commander.urlPort" (toString $value)) }}
+    {{- end }}
+    {{- end }}
+    {{- range uniq $proxyPorts }}
+    # The proxy in extraEnv, which applies to every pod.
+    - ports: [{port: {{ . }}, protocol: TCP}]
+    {{- end }}
     {{- with .extraEgress }}
     {{- toYaml . | nindent 4 }}
     {{- end }}
@@ -145,8 +161,10 @@ spec:
         {{- $ports := list }}
         {{- range $outside.ports }}{{ $ports = append $ports (toString .) }}{{ end }}
         {{- range $outside.products }}
-        {{- with regexFind "^[a-z]+://[^/?#]*:[0-9]+([/?#]|$)" (toString .url) }}
-        {{- $ports = append $ports (regexFind ":[0-9]+[/?#]?$" . | trimAll ":/?#") }}
+        {{- if .url }}
+        {{- $ports = append $ports (include "incident-commander.urlPort" (toString .url)) }}
+        {{- else if eq (toString .type) "email" }}
+        {{- $ports = append $ports (.port | default (get (dict "tls" 465 "none" 25) (toString .encryption)) | default 587 | toString) }}
         {{- end }}
         {{- end }}
         {{- range uniq $ports }}

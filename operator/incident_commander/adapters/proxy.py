@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from contextlib import suppress
+from ipaddress import ip_address, ip_network
 from urllib.parse import urlsplit
 from urllib.request import getproxies, proxy_bypass
 
@@ -13,6 +15,23 @@ def environment_proxy(url: object) -> str | None:
     as much as the request, and refuses one that has a token where ``~/.netrc`` names its host.
     """
     address = urlsplit(str(url))
-    if address.hostname is None or proxy_bypass(address.hostname):
+    proxies = getproxies()
+    proxy, host = proxies.get(address.scheme), address.hostname
+    if not proxy or host is None or proxy_bypass(host):
         return None
-    return getproxies().get(address.scheme)
+    port = address.port or (443 if address.scheme == "https" else 80)
+    if any(_is_exempt(host, port, entry.strip()) for entry in proxies.get("no", "").lower().split(",")):
+        return None
+    return proxy if "://" in proxy else f"http://{proxy}"
+
+
+def _is_exempt(host: str, port: int, entry: str) -> bool:
+    """Match a ``NO_PROXY`` entry in the forms that Go accepts: CIDR ranges, ``*.domain`` and ``host:port``."""
+    if entry == "*":
+        return True
+    if entry.count(":") == 1 or entry.startswith("["):
+        entry = entry.removesuffix(f":{port}").strip("[]")
+    with suppress(ValueError):
+        return ip_address(host) in ip_network(entry, strict=False)
+    domain = entry.lstrip("*.")
+    return bool(domain) and f".{host}".endswith(f".{domain}")

@@ -27,7 +27,7 @@ def slack_body(notice: Notice) -> dict[str, str]:
     return {"text": f"{said[:3000]}\n```{typed}```" if typed else said[:3000]}
 
 
-DRIVER: Driver[Poster] = Driver("slack", SETTINGS, lambda options: webhook(options, slack_body), check)
+DRIVER: Driver[Poster] = Driver("slack", SETTINGS, lambda options: webhook(options, slack_body, by_proxy=True), check)
 
 
 def _plain(text: str) -> str:

@@ -9,11 +9,13 @@ from pathlib import Path
 
 import pytest
 
-from incident_commander.adapters.destinations import DRIVERS, http
+from incident_commander.adapters.destinations import BY_FORMAT, DRIVERS, http
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Destination, File, Notice, TakesFiles
 from tests.unit.adapters.destinations.products import PRODUCTS, webhooks
 from tests.unit.adapters.destinations.products.product import HttpProduct, Product
+from tests.unit.adapters.nobody import nobody
+from tests.unit.adapters.test_tls import serving
 
 NOTICE = Notice(
     event="ApprovalRequired",
@@ -205,3 +207,12 @@ async def test_whatever_is_missing_is_said_before_anything_is_sent(product: Prod
         with pytest.raises(ConfigurationError):
             driver.check({**options, name: "nonsense"})
     assert product.read == []
+
+
+async def test_slack_format_uses_a_proxy_given_without_a_scheme(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("no_proxy", "")
+    with nobody() as url:
+        async with serving() as (proxy, requests):
+            monkeypatch.setenv("http_proxy", proxy.removeprefix("http://"))
+            await BY_FORMAT["Slack"].make({"url": f"{url}/hook"}).send(NOTICE, KEY)
+    assert requests == [f"{url}/hook"]
