@@ -998,6 +998,69 @@ spec:
                         Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides.
                       type: string
                       maxLength: 1024
+                    blastRadius:
+                      description: >-
+                        Everything a plan affects besides the objects that its steps write. Empty fields are omitted.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      properties:
+                        dependants:
+                          description: Workloads that read or depend on a written object.
+                          type: array
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                          items:
+                            type: object
+                            x-kubernetes-map-type: atomic
+                            required: [dependency, healthy, kind, name, namespace]
+                            properties:
+                              kind:
+                                description: Kind of the workload.
+                                type: string
+                                maxLength: 256
+                              namespace:
+                                description: Namespace of the workload.
+                                type: string
+                                maxLength: 256
+                              name:
+                                description: Name of the workload.
+                                type: string
+                                maxLength: 256
+                              dependency:
+                                description: How a workload depends on a written object.
+                                type: string
+                                enum: [Reader, VolumeUser, ScaleTarget, Backend, Client, Owner, Caller]
+                              healthy:
+                                description: Whether none of its pods was failing when the plan was made.
+                                type: boolean
+                        omittedDependants:
+                          description: >-
+                            Number of further dependants. Guards cover them; verification cannot, and is Inconclusive.
+                          type: integer
+                          minimum: 1
+                        podsReplaced:
+                          description: Number of pods that are replaced or removed.
+                          type: integer
+                          minimum: 1
+                        localData:
+                          description: Mount paths of emptyDir volumes whose data is lost with those pods.
+                          type: array
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
+                          items: {type: string, maxLength: 256}
+                        pendingConfig:
+                          description: >-
+                            ConfigMaps and Secrets, as Kind/name, with edits that take effect when the pods are replaced.
+                          type: array
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
+                          items: {type: string, maxLength: 256}
+                        untestedConfig:
+                          description: ConfigMaps with edits since which every started pod has failed.
+                          type: array
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
+                          items: {type: string, maxLength: 256}
                     summary:
                       description: For people; not part of the digest.
                       type: string

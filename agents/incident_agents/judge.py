@@ -18,6 +18,7 @@ from incident_agents.diagnosis.symptoms.health import is_starting
 from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import Rulebook, RulebookReader
 from incident_agents.resolution.propose import merged
+from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
 from incident_commander.api.kinds import RUNBOOK
 from incident_commander.api.plan import ActionName, Plan, Step
@@ -27,6 +28,7 @@ from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.relevance import concern
+from incident_commander.planning.blast_radius import find_unrecorded
 from incident_commander.planning.planner import Candidates, object_of
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.provenance import require_provenance, same_object
@@ -148,6 +150,9 @@ def _require_same(plan: Plan, mine: Plan, book: Rulebook) -> None:
         raise Refusal("Differs", "success is measured in another way, or the plan is for people only")
     if mine.approval_reason and not plan.approval_reason:
         raise Refusal("Differs", f"the plan must require approval: {mine.approval_reason}")
+    recorded, derived = plan.blast_radius or BlastRadius(), mine.blast_radius or BlastRadius()
+    if missing := find_unrecorded(recorded, derived):
+        raise Refusal("Differs", f"the plan's blast radius omits {missing[0]}")
     if len(plan.steps) < len(mine.steps) or len(_writes(plan)) != len(_writes(mine)):
         raise Refusal("Differs", f"there are {len(mine.steps)} steps, not {len(plan.steps)}")
     for step, own in zip(_writes(plan), _writes(mine), strict=True):

@@ -33,6 +33,7 @@ from incident_commander.guards.chain import BEFORE_APPROVAL, evaluate
 from incident_commander.guards.enabled import how_to_enable, switched_off
 from incident_commander.guards.gather import attempts_of, read_breaker, read_history, read_policies
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, PastAttempt, deny
+from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.planner import Candidates, Declined, candidates, matching, moved, targets
 from incident_commander.planning.policy import mode_of, select_policy
 from incident_commander.ports import ChangeHistory, Cluster, Object
@@ -109,6 +110,8 @@ class Rulebook:
                 policy=self._policy_for(step.target, situation.target),
                 namespace=self.namespaces.get(step.target.namespace or ""),
                 related=situation.related,
+                impact=compute_impact(plan, step, situation),
+                policies=self.policies,
                 history=self.history,
                 breaker=self.breaker,
                 operator_namespace=self.operator_namespace,
@@ -186,13 +189,14 @@ class RulebookReader:
         """What there is to know about these targets. Raises ``ClusterError``."""
         cluster, target = self._cluster, incident.spec.target_ref
         refs = {str(ref): ref for ref in (*targets, *([target] if target is not None else ()))}
-        if ActionName.REVERT_CHANGE in self._disabled:  # the right to read them comes with it
+        with_config = ActionName.REVERT_CHANGE not in self._disabled  # permission to read ConfigMaps comes with it
+        if not with_config:
             refs = {name: ref for name, ref in refs.items() if ref.kind != CONFIG_MAP.kind}
         places = {ref.namespace or "" for ref in refs.values()} - {""}
         situations, namespaces = await asyncio.gather(
             _each(
                 {
-                    n: self._once(incident, n, partial(_situation, cluster, ref, self._changes))
+                    n: self._once(incident, n, partial(_situation, cluster, ref, self._changes, with_config))
                     for n, ref in refs.items()
                 }
             ),
@@ -266,10 +270,12 @@ async def _each(wanted: Mapping[str, Awaitable[T | None]]) -> dict[str, T]:
     return {name: found for name, found in zip(wanted, read, strict=True) if found is not None}
 
 
-async def _situation(cluster: Cluster, ref: TargetRef, changes: ChangeHistory | None) -> Situation | None:
+async def _situation(
+    cluster: Cluster, ref: TargetRef, changes: ChangeHistory | None, with_config: bool
+) -> Situation | None:
     """What an agent may not read is left alone, and keeps nobody from acting on another object."""
     try:
-        return await read_situation(cluster, ref, changes)
+        return await read_situation(cluster, ref, changes, with_config=with_config)
     except NotFound:
         return None
     except Forbidden as error:

@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from datetime import datetime
 
 from incident_commander.api.plan import ActionName, Step
+from incident_commander.evidence.dependants import Dependant
 from incident_commander.ports import Object, Version
 
 
@@ -41,6 +42,12 @@ class Situation:
     resize_offered: bool = False
     versions: Sequence[Version] | None = None
     """What the target was, as ``ChangeHistory.versions`` tells it; None: nobody asked, or could."""
+    callers: Sequence[Dependant] = ()
+    """Workloads that call the target through one of its Services."""
+    config_maps: Sequence[Object] = ()
+    """Metadata of the ConfigMaps that the target's pods read."""
+    secret_edits: Mapping[str, datetime] = field(default_factory=dict)
+    """When each Secret that the target's pods read last changed, if the change journal records it."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from incident_commander.actions.action import Action, Parameters, StepRequest
-from incident_commander.actions.ownership import ownership_of
+from incident_commander.actions.ownership import find_declared_owner
 from incident_commander.actions.steps import check, required
 from incident_commander.api.plan import ActionName, Step, Undo, Verb
 from incident_commander.errors import Refusal
@@ -39,7 +39,7 @@ class GitOpsProposal(Action):
             raise Refusal("BadParameter", f"GitOpsProposal: there is no action {name[:64]!r} that could be proposed")
         inner = {key: value for key, value in request.parameters.items() if key != "action"}
         step = action.step(replace(request, action=action, parameters=inner))
-        owner = ownership_of(request.situation.target)
+        _, owner = find_declared_owner(request.situation.target, request.situation.related)
         if not owner.reverts:
             raise Refusal(
                 "NotReverted", f"nobody keeps {reference(request.situation.target)} as it is: use {name} itself"

@@ -5,8 +5,10 @@ from __future__ import annotations
 import enum
 from dataclasses import dataclass
 
+from incident_commander.api.blast_radius import Dependency
 from incident_commander.evidence import fields
-from incident_commander.evidence.owners import controller
+from incident_commander.evidence.dependants import find_dependants
+from incident_commander.evidence.owners import Objects, controller
 from incident_commander.ports import Object
 
 
@@ -43,6 +45,7 @@ class Ownership:
 
 _ARGO_TRACKING = "argocd.argoproj.io/tracking-id"
 _ARGO_LABEL = "argocd.argoproj.io/instance"
+_ARGO_MANAGERS = frozenset({"argocd-controller", "argocd-application-controller"})
 _INSTANCE = "app.kubernetes.io/instance"
 _FLUX_KUSTOMIZE = "kustomize.toolkit.fluxcd.io"
 _FLUX_HELM = "helm.toolkit.fluxcd.io"
@@ -65,6 +68,16 @@ def ownership_of(obj: Object) -> Ownership:
     return _argo(obj) or _flux(obj) or _helm(obj) or Ownership(OwnershipKind.NONE)
 
 
+def find_declared_owner(target: Object, related: Objects) -> tuple[Object, Ownership]:
+    """Return the target, or else its first dependant that a GitOps tool or a controller manages, and that manager.
+
+    The owner of a pod or Job is exempt: replacing either changes nothing that is declared for the owner.
+    """
+    users = (entry.workload for entry in find_dependants(target, related) if entry.dependency is not Dependency.OWNER)
+    managed = next((obj for obj in (target, *users) if ownership_of(obj).reverts), target)
+    return managed, ownership_of(managed)
+
+
 def _argo(obj: Object) -> Ownership | None:
     labels = fields.strings(obj, "metadata", "labels")
     annotations = fields.strings(obj, "metadata", "annotations")
@@ -73,6 +86,10 @@ def _argo(obj: Object) -> Ownership | None:
     if not name and any(key.startswith("argocd.argoproj.io/") for key in annotations):
         # The default tracking label is also used by others; Argo CD's own annotations tell.
         name = labels.get(_INSTANCE, "")
+    managers = {fields.text(entry, "manager") for entry in fields.items(obj, "metadata", "managedFields")}
+    if not name and managers & _ARGO_MANAGERS:
+        # Label tracking leaves no annotation, and the label's key is configurable (application.instanceLabelKey).
+        name = labels.get(_INSTANCE, "(name unknown)")
     return Ownership(OwnershipKind.GITOPS, "Argo CD application", name) if name else None
 
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping
 from datetime import datetime
 
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
@@ -15,10 +15,11 @@ from incident_commander.api import kinds
 from incident_commander.api.plan import ActionName, Risk, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
-from incident_commander.evidence import fields, pods
+from incident_commander.evidence import fields
+from incident_commander.evidence.config_state import relies_on_edit
+from incident_commander.evidence.dependants import find_dependants
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.mounts import readers
-from incident_commander.evidence.owners import pods_of
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.trim import applied_data
@@ -61,7 +62,7 @@ class RevertChange(Action):
             raise Refusal(Reason.NO_OP, f"{reference(target)} holds all that it held before")
         edit, at = last_edit(target, [pointer("data", key) for key in changed], request.issued_at)
         _require_open(target, changed)
-        _require_unused(request.situation, workload, at)
+        _require_unused(request.situation, workload, changed, at)
         return spell_out(
             request,
             values={pointer("data", key): ABSENT if value is None else value for key, value in changed.items()},
@@ -97,18 +98,9 @@ def _require_open(target: Object, changed: Mapping[str, str | None]) -> None:
             )
 
 
-def _require_unused(situation: Situation, sick: Object, since: datetime) -> None:
-    """Raises ``Refusal`` (``OthersRelyOnIt``) where another workload has started with the change, and is well."""
-    for workload in readers(situation.target, situation.related):
-        own = pods_of(workload, situation.related) if reference(workload) != reference(sick) else []
-        if any(pods.ready(pod) and _started_after(pod, since) for pod in own):
-            raise Refusal(
-                "OthersRelyOnIt", f"{reference(workload)} runs well with {reference(situation.target)} as it is now"
-            )
-
-
-def _started_after(pod: Object, since: datetime) -> bool:
-    starts: Sequence[datetime | None] = [
-        fields.moment(container.status, "state", "running", "startedAt") for container in pods.containers(pod)
-    ]
-    return any(start is not None and start > since for start in starts)
+def _require_unused(situation: Situation, failing: Object, keys: Collection[str], since: datetime) -> None:
+    """Raise ``Refusal`` (``OthersRelyOnIt``) if another reader works and may be using the edited keys."""
+    for reader in find_dependants(situation.target, situation.related):
+        name = reference(reader.workload)
+        if name != reference(failing) and relies_on_edit(reader, situation.target, keys, since):
+            raise Refusal("OthersRelyOnIt", f"{name} is healthy with the current {reference(situation.target)}")

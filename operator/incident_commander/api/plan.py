@@ -12,6 +12,7 @@ from typing import Annotated
 
 from pydantic import Field
 
+from incident_commander.api.blast_radius import BlastRadius
 from incident_commander.api.causes import Cause
 from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import LongText, Message, Model, ShortText, TargetRef, Text, Timestamp
@@ -199,6 +200,7 @@ class Plan(Model):
     """Why it is a proposal only."""
     approval_reason: Text | None = None
     """Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides."""
+    blast_radius: BlastRadius | None = None
     summary: LongText = ""
     """For people; not part of the digest."""
 

@@ -14,16 +14,19 @@ from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import Verb, VerificationPlan
 from incident_commander.coordinator.alerts import alerts_over
 from incident_commander.errors import ClusterError, MetricsUnavailable, Refusal
-from incident_commander.evidence import fields, queries
+from incident_commander.evidence import fields, pods, queries
+from incident_commander.evidence.config_state import has_started_since
+from incident_commander.evidence.dependants import WORKLOAD_KINDS
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.health import WorkloadHealth, workload_health
 from incident_commander.evidence.health.course import Course, course
 from incident_commander.evidence.health.crashing import RECORDED, held_up, keeps_failing
 from incident_commander.evidence.health.resizing import unfinished_resize
-from incident_commander.evidence.owners import Objects, find
+from incident_commander.evidence.owners import Objects, find, pods_of
 from incident_commander.evidence.revisions import revisions
 from incident_commander.evidence.scope import polling
 from incident_commander.ports import Clock, Cluster, Metrics, Object
+from incident_commander.verification.bystanders import BYSTANDERS_HEALTHY, check_bystanders
 from incident_commander.verification.observation import (
     CHANGE_IN_PLACE,
     WORKLOAD_HEALTHY,
@@ -62,6 +65,13 @@ async def observe(
             scope=polling(target),
         )
         seen = _with_health(seen, target, evidence.objects, since, window, clock.now())
+    if (
+        attempt is not None
+        and since is not None
+        and (bystanders := await _observe_bystanders(cluster, incident, since, clock.now()))
+    ):
+        failed = seen.failed_for_good or bystanders.result is CheckResult.FAIL
+        seen = replace(seen, checks=(*seen.checks, bystanders), failed_for_good=failed)
     if since is not None and clock.now() < since + window:
         return seen
     checks = list(seen.checks)
@@ -78,6 +88,26 @@ async def observe(
     return replace(seen, checks=tuple(checks))
 
 
+async def _observe_bystanders(cluster: Cluster, incident: Incident, since: datetime, now: datetime) -> Check | None:
+    """Check the plan's dependants other than the Incident's own target; return None if there are none."""
+    plan, target = incident.status.plan, incident.spec.target_ref
+    if plan is None or (radius := plan.blast_radius) is None:
+        return None
+    own = (target.namespace, target.short) if target is not None else None
+    bystanders = [entry for entry in radius.dependants or () if (entry.namespace, str(entry)) != own]
+    if not bystanders:
+        return None
+    objects: dict[str, list[Object]] = {}
+    try:
+        for namespace in sorted({entry.namespace for entry in bystanders}):
+            for kind in (*WORKLOAD_KINDS, kinds.CONTROLLER_REVISION):
+                objects.setdefault(kind.resource, []).extend(await cluster.list(kind, namespace))
+    except ClusterError as error:
+        message = f"dependants could not be read: {error}"
+        return Check(name=BYSTANDERS_HEALTHY, result=CheckResult.INCONCLUSIVE, message=message[:1024])
+    return check_bystanders(bystanders, objects, since, now, omitted=radius.omitted_dependants or 0)
+
+
 def _with_health(
     seen: Observation, target: TargetRef, objects: Objects, since: datetime | None, window: timedelta, now: datetime
 ) -> Observation:
@@ -92,7 +122,8 @@ def _with_health(
         if crashes := blocked or keeps_failing(obj, objects, since, now):
             health = replace(health, healthy=False, failed=True, message=crashes)
         heading = Course.BLOCKED if blocked else course(health, obj, objects, since, now)
-        seen = replace(seen, course=heading, released_by=_released_by(obj, objects, since))
+        started = any(pods.ready(pod) and has_started_since(pod, since - RECORDED) for pod in pods_of(obj, objects))
+        seen = replace(seen, course=heading, released_by=_released_by(obj, objects, since), has_new_ready_pod=started)
     return replace(
         seen,
         checks=(*seen.checks, health_check(health)),

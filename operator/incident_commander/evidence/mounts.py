@@ -69,12 +69,39 @@ def read_by(spec: Mapping[str, Any]) -> dict[Source, bool]:
     Source: https://kubernetes.io/docs/concepts/configuration/configmap/#mounted-configmaps-are-updated-automatically
     """
     containers = all_containers(spec)
-    parts = {fields.text(m, "name") for c in containers for m in fields.items(c, "volumeMounts") if m.get("subPath")}
+    parts = {fields.text(m, "name") for c in containers for m in fields.items(c, "volumeMounts") if _is_sub_path(m)}
     found: dict[Source, bool] = {}
     for volume in fields.items(spec, "volumes"):
         for use in of_volume(volume):
             found[use.kind, use.name] = found.get((use.kind, use.name), False) or fields.text(volume, "name") in parts
     return found | {(use.kind, use.name): True for container in containers for use in of_environment(container)}
+
+
+def pod_spec(obj: Object) -> dict[str, Any]:
+    """Return the pod spec of a pod, a workload or a CronJob."""
+    holder = fields.mapping(obj, "spec", "jobTemplate") or obj
+    return fields.mapping(fields.mapping(holder, "spec", "template") or holder, "spec")
+
+
+def keys_read(spec: Mapping[str, Any], source: Source) -> set[str] | None:
+    """Return the keys of the source that a pod spec reads, or None if it reads all of them."""
+    uses = [use for volume in fields.items(spec, "volumes") for use in of_volume(volume)]
+    uses += [use for container in all_containers(spec) for use in of_environment(container)]
+    references = [use.reference for use in uses if (use.kind, use.name) == source]
+    keys = {fields.text(item, "key") for ref in references for item in fields.items(ref, "items") or [ref]}
+    return None if "" in keys else keys
+
+
+def is_updated_in_place(spec: Mapping[str, Any], source: Source) -> bool:
+    """Return True if the kubelet updates the source's files in a running pod: it is mounted without ``subPath``."""
+    mounts = (mount for container in all_containers(spec) for mount in fields.items(container, "volumeMounts"))
+    whole = {fields.text(mount, "name") for mount in mounts if not _is_sub_path(mount)}
+    volumes = (volume for volume in fields.items(spec, "volumes") if fields.text(volume, "name") in whole)
+    return any((use.kind, use.name) == source for volume in volumes for use in of_volume(volume))
+
+
+def _is_sub_path(mount: Mapping[str, Any]) -> bool:
+    return bool(mount.get("subPath") or mount.get("subPathExpr"))
 
 
 def readers(config_map: Object, objects: Objects) -> list[Object]:

@@ -8,16 +8,21 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Coroutine, Sequence
+from contextlib import suppress
+from datetime import datetime
 from typing import Any
 
 from incident_commander.actions.action import Situation
 from incident_commander.api import kinds
+from incident_commander.api.blast_radius import Dependency
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import GROUP
 from incident_commander.errors import Forbidden, NotFound
 from incident_commander.evidence import fields
-from incident_commander.evidence.owners import MAX_CLIMB, Owner, controller
+from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, find_clients
+from incident_commander.evidence.mounts import Source, pod_spec, read_by
+from incident_commander.evidence.owners import MAX_CLIMB, Objects, Owner, controller, selects
 from incident_commander.evidence.rescalings import may_be_by_hand
 from incident_commander.evidence.scope import JUDGED
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
@@ -27,11 +32,11 @@ _HISTORY: dict[str, Kind] = {
     "StatefulSet": kinds.CONTROLLER_REVISION,
     "DaemonSet": kinds.CONTROLLER_REVISION,
 }
-_READERS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.REPLICA_SET, kinds.POD)
 _BESIDE: dict[str, tuple[Kind, ...]] = {
     **{kind: (history, kinds.SERVICE, kinds.NETWORK_POLICY) for kind, history in _HISTORY.items()},
-    "ConfigMap": _READERS,
-    "Service": (kinds.POD,),
+    "ConfigMap": WORKLOAD_KINDS,
+    "Service": WORKLOAD_KINDS,
+    "PersistentVolumeClaim": WORKLOAD_KINDS,
 }
 """What is listed of the target's namespace."""
 _REVERTED = (kinds.CONFIG_MAP, kinds.SERVICE, kinds.HORIZONTAL_POD_AUTOSCALER, kinds.CRON_JOB)
@@ -39,15 +44,20 @@ _REVERTED = (kinds.CONFIG_MAP, kinds.SERVICE, kinds.HORIZONTAL_POD_AUTOSCALER, k
 _READ = frozenset({*JUDGED.kinds, *_REVERTED})
 """What those who plan, vote and act may read. To ask for more would put refusals into the cluster's audit log."""
 _SCALABLE = frozenset({"Deployment", "StatefulSet", "ReplicaSet"})
-_RUNS_PODS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet"})
+_RUNS_PODS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job"})
+_CLUSTER_CA = "kube-root-ca.crt"
+"""Projected into every pod, and maintained by Kubernetes."""
 
 
 _Question = Coroutine[Any, Any, list[Object]]
 
 
-async def read_situation(cluster: Cluster, target: TargetRef, changes: ChangeHistory | None = None) -> Situation:
+async def read_situation(
+    cluster: Cluster, target: TargetRef, changes: ChangeHistory | None = None, *, with_config: bool = False
+) -> Situation:
     """The target and what belongs to it. ``changes``: what remembers changes, where somebody does.
 
+    ``with_config`` also reads the ConfigMaps of its pods; that permission comes with the action RevertChange.
     Raises ``NotFound`` when the target (or its kind) does not exist, and any other ``ClusterError`` as it is:
     an action must never be computed from half of the objects.
     """
@@ -77,7 +87,9 @@ async def read_situation(cluster: Cluster, target: TargetRef, changes: ChangeHis
     answers = await _together(cluster, questions.values())
     above = await _above(cluster, obj)
     related = {asked.resource: found for asked, found in zip(questions, answers, strict=True)}
+    callers: list[Dependant] = []
     if history is not None:
+        callers = await _read_callers(cluster, obj, related)
         related[history.resource] = [o for o in related[history.resource] if _owned_by(o, obj)]
     if target.kind in _RUNS_PODS:
         owners = [obj, *related.get(kinds.REPLICA_SET.resource, [])]
@@ -88,7 +100,51 @@ async def read_situation(cluster: Cluster, target: TargetRef, changes: ChangeHis
     resize = target.kind == "Pod" and await cluster.offers(kinds.POD, "resize")
     reverted = kind in _REVERTED or (target.kind in _SCALABLE and may_be_by_hand(obj))
     versions = await _versions(changes, kind, obj) if changes is not None and reverted else None
-    return Situation(target=obj, related=related, resize_offered=resize, versions=versions)
+    sources = [source for source in read_by(pod_spec(obj)) if source[1] != _CLUSTER_CA]
+    return Situation(
+        target=obj,
+        related=related,
+        resize_offered=resize,
+        versions=versions,
+        callers=callers,
+        config_maps=await _read_config_maps(cluster, namespace, sources) if with_config else (),
+        secret_edits=await _read_secret_edits(changes, namespace, sources) if changes is not None else {},
+    )
+
+
+async def _read_callers(cluster: Cluster, workload: Object, listed: Objects) -> list[Dependant]:
+    """Return the workload's callers. Their controllers are listed only if a pod has the address of its Service."""
+    labels = fields.strings(workload, "spec", "template", "metadata", "labels")
+    services = [s for s in listed[kinds.SERVICE.resource] if selects(fields.strings(s, "spec", "selector"), labels)]
+    if not find_clients(services, listed, Dependency.CALLER):
+        return []
+    missing = [kind for kind in WORKLOAD_KINDS if kind.resource not in listed]
+    lists = await _together(cluster, [cluster.list(kind, fields.namespace(workload)) for kind in missing])
+    objects = {**listed, **{kind.resource: items for kind, items in zip(missing, lists, strict=True)}}
+    return find_clients(services, objects, Dependency.CALLER)
+
+
+async def _read_config_maps(cluster: Cluster, namespace: str | None, sources: Sequence[Source]) -> list[Object]:
+    """Return the metadata of the ConfigMaps that exist and are readable."""
+    config_maps = []
+    for kind, name in sources:
+        if kind == kinds.CONFIG_MAP:
+            with suppress(NotFound, Forbidden):
+                config_maps.append(kind.body(metadata=(await cluster.get(kind, namespace, name))["metadata"]))
+    return config_maps
+
+
+async def _read_secret_edits(
+    changes: ChangeHistory, namespace: str | None, sources: Sequence[Source]
+) -> dict[str, datetime]:
+    """Return when each Secret last changed, if the change journal covers Secrets."""
+    edits = {}
+    for kind, name in sources:
+        if kind == kinds.SECRET:
+            with suppress(Forbidden):
+                if versions := await changes.versions(kind, namespace, name):
+                    edits[name] = versions[0].at
+    return edits
 
 
 async def _versions(changes: ChangeHistory, kind: Kind, obj: Object) -> Sequence[Version] | None:

@@ -18,6 +18,7 @@ from incident_commander.executor.write import write
 from incident_commander.guards.chain import evaluate, first_denial, waiting_until
 from incident_commander.guards.gather import Surroundings, read_breaker, read_runbook, read_surroundings
 from incident_commander.guards.guard import Breaker, GuardInput, PastAttempt, TakenOver
+from incident_commander.planning.blast_radius import compute_impact
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.provenance import require_provenance
 from incident_commander.planning.recompute import confirm_step
@@ -92,13 +93,16 @@ async def read_step(
     step: Step,
     operator_namespace: str,
     history: ChangeHistory | None = None,
+    *,
+    with_config: bool = False,
 ) -> Reading:
     """Recompute the step from the objects as they are now.
 
     Raises ``Refusal`` (PlanStale, TargetDeleted, ...) or ``ClusterError``.
     """
     surroundings, (breaker, _) = await asyncio.gather(
-        read_surroundings(cluster, incident, step.target, history), read_breaker(cluster, operator_namespace)
+        read_surroundings(cluster, incident, step.target, history, with_config=with_config),
+        read_breaker(cluster, operator_namespace),
     )
     confirmed = confirm_step(plan, step, surroundings.situation, bounds_of(surroundings.policy))
     return Reading(confirmed, surroundings, breaker)
@@ -134,6 +138,8 @@ def judge(
             versions=surroundings.situation.versions,
             history=[past for past in history if (past.incident_uid, past.attempt.id) != (uid, own_id)],
             taken_over=taken_over,
+            impact=compute_impact(plan, found.step, surroundings.situation),
+            policies=surroundings.policies,
             breaker=found.breaker,
             operator_namespace=operator_namespace,
             disabled_actions=disabled_actions,

@@ -13,6 +13,7 @@ from pydantic import ValidationError
 
 from incident_commander.api.incident import Claim, Phase
 from incident_commander.evidence import fields
+from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import TakenOver
 
 WORKING = timedelta(hours=1)
@@ -48,9 +49,9 @@ class Claims:
             claim = Claim.model_validate(said)
         except ValidationError:
             return
-        refs = [fields.mapping(body, "spec", "targetRef")]
+        refs = [fields.mapping(body, "spec", "targetRef"), fields.mapping(body, "status", "plan", "object")]
         refs += [fields.mapping(step, "target") for step in fields.items(body, "status", "plan", "steps")]
-        about = frozenset(fields.text(ref, "uid") for ref in refs) - {""}
+        about = frozenset(fields.text(ref, "uid") or reference({**ref, "metadata": ref}) for ref in refs) - {""}
         firing = any(fields.text(alert, "status") == "firing" for alert in fields.items(body, "spec", "alerts"))
         key = f"{fields.namespace(body)}/{fields.name(body)}"
         self._found[uid] = TakenOver(uid, key, claim, about), phase != Phase.ESCALATED or firing

@@ -100,7 +100,8 @@ class Clearance:
         return self._clock.now() - cleared.at > FRESH
 
     async def _read_step(self, look: Cluster, incident: Incident, plan: Plan, step: Step) -> Reading:
-        return await read_step(look, incident, plan, step, self._home, self._history)
+        with_config = ActionName.REVERT_CHANGE not in self._disabled
+        return await read_step(look, incident, plan, step, self._home, self._history, with_config=with_config)
 
     async def _decide(self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
         """Read, wait for the gate, and decide; what became old while waiting is read anew."""

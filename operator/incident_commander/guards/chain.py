@@ -10,6 +10,7 @@ from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.guards.approval import approved
 from incident_commander.guards.attempts import attempts_left
+from incident_commander.guards.blast_radius import check_blast_radius
 from incident_commander.guards.breaker import breaker_closed
 from incident_commander.guards.claim import unclaimed
 from incident_commander.guards.concurrency import slot_free
@@ -35,6 +36,7 @@ CHAIN: tuple[tuple[str, Guard], ...] = (
     ("scope", in_scope),
     ("deny-list", not_denied),
     ("policy", policy_allows),
+    ("blast-radius", check_blast_radius),
     ("undone", not_undone),
     ("target-lock", unlocked),
     ("cooldown", cooled_down),

@@ -1,4 +1,4 @@
-"""No freeze window is on."""
+"""No freeze window is active for the target or for a direct dependant."""
 
 from __future__ import annotations
 
@@ -24,7 +24,8 @@ class Frozen:
 
 def not_frozen(given: GuardInput) -> GuardVerdict:
     """A window that cannot be understood freezes: it was written to keep us from acting."""
-    windows = given.policy.spec.freeze_windows if given.policy is not None else []
+    policies = [given.policy, *(given.policy_for(entry.workload) for entry in given.impact.direct_dependants)]
+    windows = [window for policy in policies if policy is not None for window in policy.spec.freeze_windows]
     try:
         frozen = active_freeze(windows, given.now)
     except ValueError as error:

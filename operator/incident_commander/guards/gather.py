@@ -7,7 +7,7 @@ equal objects they get equal verdicts.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -50,15 +50,21 @@ class Surroundings:
     situation: Situation
     namespace: Object | None
     policy: RemediationPolicy | None
+    policies: Sequence[RemediationPolicy] = ()
 
 
 async def read_surroundings(
-    cluster: Cluster, incident: Incident, target: TargetRef, history: ChangeHistory | None = None
+    cluster: Cluster,
+    incident: Incident,
+    target: TargetRef,
+    history: ChangeHistory | None = None,
+    *,
+    with_config: bool = False,
 ) -> Surroundings:
     """The target with what belongs to it. Raises ``Refusal`` TargetDeleted when it does not exist."""
     reading = asyncio.gather(read_policies(cluster), _namespace(cluster, target), return_exceptions=True)
     try:
-        situation = await read_situation(cluster, target, history)
+        situation = await read_situation(cluster, target, history, with_config=with_config)
     except NotFound as error:
         raise Refusal(Reason.TARGET_DELETED, f"{target} does not exist any more") from error
     finally:
@@ -74,7 +80,7 @@ async def read_surroundings(
         severity=incident.spec.severity,
         target_kind=target.kind,
     )
-    return Surroundings(situation, namespace, policy)
+    return Surroundings(situation, namespace, policy, policies)
 
 
 async def _namespace(cluster: Cluster, target: TargetRef) -> Object | None:

@@ -2,20 +2,20 @@
 
 from __future__ import annotations
 
-from incident_commander.actions.ownership import ownership_of
+from incident_commander.actions.ownership import find_declared_owner
 from incident_commander.api.policy import GitOps
 from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 
 
 def not_reverted(given: GuardInput) -> GuardVerdict:
-    """Argo CD, Flux, or any controller that made the target; ``spec.gitOps: Patch`` overrides."""
-    owner = ownership_of(given.target)
+    """Argo CD, Flux, or any controller that made the target or a dependant; ``spec.gitOps: Patch`` overrides."""
+    managed, owner = find_declared_owner(given.target, given.related)
     patch = given.policy is not None and given.policy.spec.git_ops is GitOps.PATCH
     if owner.reverts and not patch:
         return deny(
             "OwnedByGitOps",
-            f"{reference(given.target)} is kept by {owner}, which would revert a patch; change it there, or set"
+            f"{reference(managed)} is kept by {owner}, which would revert a patch; change it there, or set"
             " spec.gitOps: Patch in the policy",
         )
     if given.plan.proposal_only:

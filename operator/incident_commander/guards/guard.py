@@ -9,6 +9,9 @@ from datetime import datetime
 from incident_commander.api.incident import Attempt, Claim, GuardResult, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.api.policy import RemediationPolicy
+from incident_commander.evidence import fields
+from incident_commander.planning.blast_radius import StepImpact
+from incident_commander.planning.policy import select_policy
 from incident_commander.ports import Object, Version
 
 
@@ -28,7 +31,7 @@ class PastAttempt:
 
 @dataclass(frozen=True, slots=True)
 class TakenOver:
-    """An Incident that somebody has taken over, and the UIDs of the objects that it is about."""
+    """An Incident that somebody has taken over, and the UIDs and references of the objects that it is about."""
 
     incident_uid: str
     incident: str
@@ -69,6 +72,20 @@ class GuardInput:
     """Taking back our own change: attempts, cool-down, budget and freeze windows do not hold it up."""
     versions: Sequence[Version] | None = None
     """The target's versions from the change journals, newest first; None if they are unavailable."""
+    impact: StepImpact = field(default_factory=StepImpact)
+    """The step's blast radius, computed from the same reads."""
+    policies: Sequence[RemediationPolicy] = ()
+    """All policies of the cluster, for the step's dependants."""
+
+    def policy_for(self, obj: Object) -> RemediationPolicy | None:
+        """Return the effective policy of another object in the blast radius."""
+        return select_policy(
+            self.policies,
+            namespace=fields.namespace(obj),
+            labels=fields.strings(obj, "metadata", "labels"),
+            severity=self.incident.spec.severity,
+            target_kind=fields.text(obj, "kind"),
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -15,6 +15,7 @@ from incident_commander.api.notification_policy import NotificationEvent as Even
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.evidence.fields import parse_moment
+from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.citations import where
 from incident_commander.history.words.commands import in_a_sentence
 from incident_commander.history.words.differences import changes
@@ -94,6 +95,7 @@ def notice_of(
         changed=changed,
         votes=votes_in_words(status.consensus) if why and status.consensus.members and event in _OPEN else "",
         impact=_impact(status.impact) or (_standing(incident) if explained else "") if still else "",
+        blast_radius=describe_blast_radius(plan) if why else "",
         links=links_of(incident, links),
         decisions=tuple(_decisions(incident, act_by)) if still else (),
     )

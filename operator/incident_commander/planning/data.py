@@ -6,20 +6,14 @@ import re
 from collections.abc import Mapping
 
 from incident_commander.actions.action import Situation
-from incident_commander.api.causes import Cause
-from incident_commander.api.plan import ActionName, Plan
+from incident_commander.api.plan import Plan, Verb
 from incident_commander.api.policy import RemediationPolicy
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
-from incident_commander.evidence.owners import chain
-from incident_commander.evidence.storage import has_claims, local_data, only_copy
 from incident_commander.evidence.trim import notes
+from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
 
-_BACK = (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV)
-"""They bring back what ran before."""
-_REPLACING = (ActionName.RESTART_ROLLOUT, ActionName.DELETE_POD, ActionName.EVICT_POD, ActionName.SET_RESOURCES)
 _WARNS = re.compile(
     r"\b(?:do not|don't|never|must not) (?:be )?(?:restart|kill|evict|(?:delete|replace) (?:th\w+ |its )?pods?\b)",
     re.IGNORECASE,
@@ -29,39 +23,26 @@ _WARNS = re.compile(
 def require_data_kept(
     plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None
 ) -> None:
-    """Raises ``Refusal``: ``DataMigrated``, ``RestartUnwanted``, ``LocalData``. Pods of a bad release hold nothing."""
-    back = any(step.action in _BACK for step in plan.steps)
-    if back and "migrated" in hypothesis.facts:
+    """Raise ``Refusal`` (``DataMigrated``, ``RestartUnwanted``, ``LocalData``) if the plan endangers data."""
+    if "migrated" in hypothesis.facts and any(step.action in RESTORES_RELEASE for step in plan.steps):
         raise Refusal(
             "DataMigrated",
             f"this revision has migrated its data, which the one before may spoil: {hypothesis.facts['migrated']}",
         )
-    if back or hypothesis.cause is Cause.ROLLOUT_STUCK:
-        return
-    for situation in (situations[str(step.target)] for step in plan.steps if step.action in _REPLACING):
-        _require_no_warning(situation)
-        if policy is None or not policy.spec.limits.delete_empty_dir_data:
-            _require_elsewhere(situation)
+    for step in plan.steps:
+        if step.verb is not Verb.NONE:
+            require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]), policy)
 
 
-def _require_no_warning(situation: Situation) -> None:
-    for obj in chain(situation.target, situation.related):
+def require_no_data_loss(impact: StepImpact, policy: RemediationPolicy | None) -> None:
+    """Raise ``Refusal`` (``RestartUnwanted``, ``LocalData``) if a step replaces pods that must keep running."""
+    for obj in impact.interrupted:
         for _, key, note in notes(obj):
             if _WARNS.search(note):
                 raise Refusal("RestartUnwanted", f"annotation {key} of {reference(obj)} warns of a restart")
-
-
-def _require_elsewhere(situation: Situation) -> None:
-    """A StatefulSet without a claim has its data in its pods; of other workloads the names of folders tell."""
-    target = situation.target
-    top = chain(target, situation.related)[-1]
-    if fields.text(top, "kind") == "StatefulSet":
-        folder = "" if has_claims(target) else local_data(target)
-    else:
-        folder = only_copy(target, alone=fields.integer(top, "spec", "replicas") == 1)
-    if folder:
+    if impact.local_data and (policy is None or not policy.spec.limits.delete_empty_dir_data):
         raise Refusal(
             "LocalData",
-            f"{reference(target)} keeps data in {folder}, an emptyDir, which would be lost;"
-            " set spec.limits.deleteEmptyDirData in the policy where that does no harm",
+            f"{reference(impact.interrupted[0])} keeps data in {impact.local_data[0]}, an emptyDir, which would be"
+            " lost; set spec.limits.deleteEmptyDirData in the policy where that does no harm",
         )

@@ -9,7 +9,7 @@ from datetime import datetime
 from incident_commander.actions.action import Situation
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.drain_node import pods_to_evict
-from incident_commander.actions.ownership import ownership_of
+from incident_commander.actions.ownership import find_declared_owner
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import INCIDENT
 from incident_commander.api.meta import TargetRef
@@ -22,6 +22,7 @@ from incident_commander.consensus.digest import with_digest
 from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import target_of
 from incident_commander.planning import template
+from incident_commander.planning.blast_radius import compute_blast_radius, explain_pending_config
 from incident_commander.planning.data import require_data_kept
 from incident_commander.planning.intent import find_intent_conflict
 from incident_commander.planning.policy import bounds_of
@@ -233,7 +234,9 @@ def derive(
     )
     require_data_kept(plan, hypothesis, situations, policy)
     require_sure(plan, hypothesis, situations, policy)
+    plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
     reasons = [
+        explain_pending_config(plan.blast_radius, runbook, hypothesis),
         find_intent_conflict(plan, situations, policy),
     ]
     return with_digest(plan.model_copy(update={"approval_reason": "; ".join(filter(None, reasons))[:1024] or None}))
@@ -326,15 +329,16 @@ def _allow(policy: RemediationPolicy | None, action: ActionName) -> None:
 def _reverted(situation: Situation, policy: RemediationPolicy | None) -> bool:
     """Whether a patch would be taken back behind our back, so that it is only proposed."""
     patch = policy is not None and policy.spec.git_ops is GitOps.PATCH
-    return not patch and ownership_of(situation.target).reverts
+    return not patch and find_declared_owner(situation.target, situation.related)[1].reverts
 
 
 def _proposal(steps: Sequence[Step], situations: Situations) -> str:
     """Why the plan is for people only, or the empty string."""
     for step in steps:
         if step.action is ActionName.GITOPS_PROPOSAL:
-            owner = ownership_of(_situation(situations, step.target).target)
-            return f"{step.target} is kept by {owner}, which would revert a patch: make the change there"
+            situation = _situation(situations, step.target)
+            managed, owner = find_declared_owner(situation.target, situation.related)
+            return f"{target_of(managed)} is kept by {owner}, which would revert a patch: make the change there"
     return ""
 
 

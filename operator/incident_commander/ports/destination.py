@@ -47,6 +47,8 @@ class Notice:
     """What a person can decide now: ``Approve``, ``Reject``, ``Undo``, ``Claim``, ``Release``, ``Snooze``."""
     test: bool = False
     """There is no such Incident: somebody tries the destination."""
+    blast_radius: str = ""
+    """Everything the plan affects, in one line."""
 
 
 class Destination(Protocol):

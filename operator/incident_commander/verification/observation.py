@@ -39,6 +39,8 @@ class Observation:
     """Who has changed what its pods are made of since, beside what was written."""
     scaled_to_zero: bool = False
     """It is healthy, since it has no pod that could be ill."""
+    has_new_ready_pod: bool = False
+    """Whether a pod of the target has started since the write and is ready."""
 
     def result(self, name: str) -> CheckResult | None:
         """Of the check with that name; None: it was not made."""

@@ -14,7 +14,8 @@ from incident_commander.guards.guard import Breaker, GuardVerdict
 from tests.unit.guards.scene import NAMESPACE, NOW, past, pod_scene, policy, scene
 
 NAMES = [
-    "enabled", "opt-in", "scope", "deny-list", "policy", "undone", "target-lock", "cooldown", "attempts", "concurrency",
+    "enabled", "opt-in", "scope", "deny-list", "policy", "blast-radius", "undone",
+    "target-lock", "cooldown", "attempts", "concurrency",
     "hourly-budget", "min-healthy", "disruption-budget", "freeze", "circuit-breaker", "loop", "gitops", "claim",
     "approval",
 ]  # fmt: skip

@@ -117,6 +117,7 @@ def content(notice: Notice, *, buttons: bool = False) -> Content:
     typed = tuple(commands(notice)[: 1 if buttons else None])
     facts = {
         "Plan": [notice.plan],
+        "Blast radius": [notice.blast_radius],
         "Last change": list(notice.changed),
         "Evidence" if notice.name else "": list(notice.evidence),
         "Change": list(notice.changes),

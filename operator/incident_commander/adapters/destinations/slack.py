@@ -20,6 +20,7 @@ def slack_body(notice: Notice) -> dict[str, str]:
         f"Alert: {notice.alert}" if notice.alert else "",
         f"Cause: {notice.cause}" if notice.cause else "",
         f"Plan: {notice.plan}" if notice.plan else "",
+        f"Blast radius: {notice.blast_radius}" if notice.blast_radius else "",
         f"Decide until {format_time(notice.act_by)}; after that nothing is done." if notice.act_by else "",
     ]
     said = "\n".join(_plain(line) for line in lines if line)

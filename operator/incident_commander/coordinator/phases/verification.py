@@ -16,6 +16,7 @@ from incident_commander.coordinator.view import View
 from incident_commander.evidence.health.course import Course
 from incident_commander.guards.claim import held_by
 from incident_commander.planning.stakes import LEAST
+from incident_commander.verification.bystanders import check_new_pods_start
 from incident_commander.verification.cause import ASKED, cause_check, is_asked, persisting
 from incident_commander.verification.judge import Verdict, judge
 from incident_commander.verification.observation import CHANGE_IN_PLACE, WORKLOAD_HEALTHY, Observation
@@ -55,6 +56,9 @@ def verify(view: View) -> Transition:
             return draft.done(view.until_deadline(_LOOK_SECONDS))
         cause = cause_check(plan, seen, LEAST)  # what is enough to act on is enough to doubt
         checks.append(cause)
+        if not relapse and cause.result is CheckResult.PASS and plan.blast_radius and plan.blast_radius.untested_config:
+            cause = check_new_pods_start(plan.blast_radius.untested_config, observation.has_new_ready_pod)
+            checks.append(cause)
         if relapse:
             verdict = _of_relapse(plan, seen, cause, verdict)
         elif cause.result is not CheckResult.PASS:

@@ -10,6 +10,7 @@ import yaml
 from incident_commander.api.incident import Attempt, Consensus, StepRecord
 from incident_commander.api.plan import ActionName, FieldValue, Op, Plan, Step, Verb, VerificationPlan
 from incident_commander.api.statement import Decision
+from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.differences import Change, changes, parsed
 
 _SHOWN, _LONGEST = 5, 60
@@ -38,6 +39,8 @@ def plan_rows(plan: Plan) -> Iterator[Row]:
     if plan.proposal_only:
         yield "In git", plan.proposal_reason
         return
+    if radius := describe_blast_radius(plan):
+        yield "Blast radius", radius
     if plan.approval_reason:
         yield "Caution", plan.approval_reason
     final = next((step for step in steps if not step.undo.possible), None)

@@ -1,0 +1,87 @@
+"""Find the workloads that read, mount, call or are scaled by an object. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+from incident_commander.api import kinds
+from incident_commander.api.blast_radius import Dependency
+from incident_commander.evidence import fields, graph, pods
+from incident_commander.evidence.evidence import Evidence, reference
+from incident_commander.evidence.mounts import pod_spec, read_by
+from incident_commander.evidence.owners import Objects, claims_of, scale_target
+from incident_commander.evidence.topology import Topology
+from incident_commander.ports import Object
+
+WORKLOAD_KINDS = (
+    kinds.DEPLOYMENT,
+    kinds.STATEFUL_SET,
+    kinds.DAEMON_SET,
+    kinds.CRON_JOB,
+    kinds.JOB,
+    kinds.REPLICA_SET,
+    kinds.POD,
+)
+_ANY_TIME = datetime.min.replace(tzinfo=UTC)
+
+
+@dataclass(frozen=True, slots=True)
+class Dependant:
+    """A top-level workload or bare pod, with its pods and the reason why a write affects it."""
+
+    workload: Object
+    dependency: Dependency
+    pods: Sequence[Object] = ()
+
+
+def find_dependants(target: Object, objects: Objects) -> list[Dependant]:
+    """Return the workloads that use a ConfigMap, claim, Service or HPA, or that own a pod or Job."""
+    kind, name = fields.text(target, "kind"), fields.name(target)
+    active = (obj for obj in _active_workloads(objects) if fields.namespace(obj) == fields.namespace(target))
+    if kind == "ConfigMap":
+        readers = (obj for obj in active if (kinds.CONFIG_MAP, name) in read_by(pod_spec(obj)))
+        return group_by_owner(readers, Dependency.READER, objects)
+    if kind == "PersistentVolumeClaim":
+        users = (obj for obj in active if name in claims_of({"spec": pod_spec(obj)}))
+        return group_by_owner(users, Dependency.VOLUME_USER, objects)
+    if kind == "Service":
+        backends = group_by_owner(Topology(objects).pods_of(target), Dependency.BACKEND, objects)
+        return [*backends, *find_clients([target], objects, Dependency.CLIENT)]
+    if kind == "HorizontalPodAutoscaler":
+        return group_by_owner(filter(None, [scale_target(target, objects)]), Dependency.SCALE_TARGET, objects)
+    owners = group_by_owner([target], Dependency.OWNER, objects)
+    return [owner for owner in owners if reference(owner.workload) != reference(target)]
+
+
+def find_clients(services: Collection[Object], objects: Objects, dependency: Dependency) -> list[Dependant]:
+    """Return the workloads whose environment or arguments contain the address of one of the Services."""
+    if not services:
+        return []
+    objects = {**objects, kinds.SERVICE.resource: list(services)}
+    topology = Topology(objects)
+    callers = {call.source for call in graph.calls(Evidence(None, _ANY_TIME, objects), topology)}
+    clients = (obj for obj in _active_workloads(objects) if reference(topology.top(obj)) in callers)
+    return group_by_owner(clients, dependency, objects) if callers else []
+
+
+def group_by_owner(members: Iterable[Object], dependency: Dependency, objects: Objects) -> list[Dependant]:
+    """Return one entry for each top-level owner of the members, sorted by reference."""
+    topology = Topology(objects)
+    owners = {reference(owner): owner for owner in map(topology.top, members)}
+    return [Dependant(owner, dependency, topology.pods_of(owner)) for _, owner in sorted(owners.items())]
+
+
+def _active_workloads(objects: Objects) -> Iterable[Object]:
+    listed = (kind.body(**obj) for kind in WORKLOAD_KINDS for obj in objects.get(kind.resource, ()))
+    return (obj for obj in listed if not _is_retired(obj))
+
+
+def _is_retired(obj: Object) -> bool:
+    """Return True for a finished pod or Job and for an old ReplicaSet: they start no more containers."""
+    if obj["kind"] == "Job":
+        return any(fields.condition(obj, end).get("status") == "True" for end in ("Complete", "Failed"))
+    if obj["kind"] == "ReplicaSet":
+        return fields.integer(obj, "spec", "replicas") == 0
+    return obj["kind"] == "Pod" and (pods.finished(obj) or pods.terminating(obj))

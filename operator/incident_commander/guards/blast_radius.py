@@ -1,0 +1,38 @@
+"""The plan's blast radius is still as recorded, loses no data, and is allowed by every affected workload's policy."""
+
+from __future__ import annotations
+
+from incident_commander.api.blast_radius import Dependency
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.errors import Refusal
+from incident_commander.evidence.evidence import reference
+from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from incident_commander.planning.blast_radius import find_unrecorded, summarize_impacts
+from incident_commander.planning.data import require_no_data_loss
+from incident_commander.planning.policy import mode_of
+
+
+def check_blast_radius(given: GuardInput) -> GuardVerdict:
+    """A reader or a pending edit that appears after the vote or the approval requires a new plan."""
+    recorded = given.plan.blast_radius
+    if recorded is not None and (added := find_unrecorded(recorded, summarize_impacts(given.plan, [given.impact]))):
+        return deny(Reason.PLAN_STALE, f"the plan's blast radius has grown: it now includes {added[0]}")
+    try:
+        require_no_data_loss(given.impact, given.policy)
+    except Refusal as refusal:
+        return deny(refusal.reason, str(refusal))
+    needs_approval = mode_of(given.policy) is Mode.APPROVE or bool(given.plan.approval_reason)
+    for dependant in given.impact.direct_dependants:
+        policy = given.policy_for(dependant.workload)
+        # A policy may select only pods, claims or autoscalers. A shared ConfigMap needs one for each reader.
+        if policy is None and dependant.dependency is not Dependency.READER:
+            continue
+        mode = mode_of(policy)
+        if mode is Mode.OBSERVE or (mode is Mode.APPROVE and not needs_approval):
+            return deny(
+                "DependantRestricted",
+                f"the change also affects {reference(dependant.workload)}, which is in mode {mode};"
+                " apply it manually, or give both objects the same RemediationPolicy",
+            )
+    return allow("Contained")

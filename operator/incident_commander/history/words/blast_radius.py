@@ -1,0 +1,45 @@
+"""Describe a plan's blast radius in one line."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from incident_commander.api.plan import Plan, Verb
+
+_MAX_LISTED = 3
+
+
+def describe_blast_radius(plan: Plan | None) -> str:
+    """Return the line, or an empty string for a plan that records no blast radius.
+
+    Objects outside the namespace of the plan's object are counted, not named.
+    """
+    if plan is None or (radius := plan.blast_radius) is None:
+        return ""
+    namespace, dependants = plan.object.namespace, radius.dependants or []
+    written = {str(step.target): step.target for step in plan.steps if step.verb is not Verb.NONE}.values()
+    local_writes = [ref.short for ref in written if ref.namespace in (namespace, None)]
+    parts = [f"writes {_list_names(local_writes, len(written), 'object')}"]
+    if radius.pods_replaced:
+        parts.append(f"replaces up to {_count(radius.pods_replaced, 'pod')}")
+    for label, names, noun in (
+        ("deletes local data in", radius.local_data, "volume"),
+        ("activates pending edits of", radius.pending_config, "config object"),
+    ):
+        if names:
+            parts.append(f"{label} {_list_names(names if namespace else [], len(names), noun)}")
+    local = [str(dependant) for dependant in dependants if dependant.namespace == namespace]
+    total = len(dependants) + (radius.omitted_dependants or 0)
+    parts.append(f"affects {_list_names(local, total, 'workload')}" if total else "no dependants found")
+    return "; ".join(parts)
+
+
+def _list_names(names: Sequence[str], total: int, noun: str) -> str:
+    listed = names[:_MAX_LISTED]
+    if not listed:
+        return _count(total, noun)
+    return ", ".join(listed) + (f" and {total - len(listed)} more" if total > len(listed) else "")
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number} {noun}{'' if number == 1 else 's'}"

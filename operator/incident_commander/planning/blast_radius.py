@@ -1,0 +1,236 @@
+"""Compute everything that a plan affects: dependants, replaced pods, their local data and pending config. Pure.
+
+The proposer records the result in the plan. Voters and the executor compute it again from their own reads.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import datetime, timedelta
+
+from incident_commander.actions import rollouts
+from incident_commander.actions.action import Situation
+from incident_commander.actions.fields import pointer
+from incident_commander.actions.rollback_rollout import pick
+from incident_commander.api import kinds
+from incident_commander.api.blast_radius import MAX_DEPENDANTS, MAX_NAMES, AffectedWorkload, BlastRadius, Dependency
+from incident_commander.api.causes import Cause
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.runbook import Precondition, Runbook
+from incident_commander.api.statement import Hypothesis
+from incident_commander.errors import Refusal
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.config_state import edited_at, has_started_since, readiness_changed_at
+from incident_commander.evidence.dependants import Dependant, find_dependants, group_by_owner
+from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.mounts import Source, pod_spec, read_by
+from incident_commander.evidence.owners import chain, selects
+from incident_commander.evidence.revisions import pods_of_revision, revisions
+from incident_commander.evidence.storage import has_claims, local_data, only_copy
+from incident_commander.ports import Object
+
+RESTORES_RELEASE = (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV)
+_SELECTOR = "/spec/selector"
+_FIRST_STATUS_DELAY = timedelta(seconds=5)
+"""A Ready=False condition set this soon after a pod's start time is the kubelet's initial one."""
+_STABLE_AFTER = timedelta(minutes=2)
+"""A crash-looping pod is ready between crashes, so a more recent exit marks it as failing."""
+
+
+@dataclass(frozen=True, slots=True)
+class StepImpact:
+    """The blast radius of one step, as live objects."""
+
+    dependants: Sequence[Dependant] = ()
+    replaced_pods: Sequence[Object] = ()
+    interrupted: Sequence[Object] = ()
+    """Replaced pods that may hold state, and their owners."""
+    local_data: Sequence[str] = ()
+    pending_config: Sequence[str] = ()
+    untested_config: Sequence[str] = ()
+
+    @property
+    def direct_dependants(self) -> list[Dependant]:
+        """Dependants of the written object itself. A workload's callers keep their configuration and their pods."""
+        return [dependant for dependant in self.dependants if dependant.dependency is not Dependency.CALLER]
+
+
+def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
+    """Return the blast radius of one step of the plan."""
+    if step.verb is Verb.NONE:
+        return StepImpact()
+    target, related = situation.target, situation.related
+    dependants = [*find_dependants(target, related), *_find_new_backends(step, situation), *situation.callers]
+    if not _removes_pods(step, target):
+        return StepImpact(dependants)
+    replaced, owners = _find_replaced_pods(step, situation), chain(target, related)
+    discards_release = step.action in RESTORES_RELEASE or plan.cause is Cause.ROLLOUT_STUCK
+    stateful = [pod for pod in replaced if _may_have_served(pod)] if discards_release else [target, *replaced]
+    written = {str(other.target) for other in plan.steps if other.verb is not Verb.NONE}
+    configs = [config for config in situation.config_maps if reference(config) not in written]
+    edits = {(kinds.CONFIG_MAP, fields.name(config)): edited_at(config, target) for config in configs}
+    edits |= {(kinds.SECRET, name): at for name, at in situation.secret_edits.items()}
+    pending = [source for source, at in edits.items() if at and _is_pending(source, at, replaced, situation)]
+    return StepImpact(
+        dependants=dependants,
+        replaced_pods=replaced[: _count_scaled_down(step, target) or None],
+        interrupted=[*owners, *stateful] if stateful else [],
+        local_data=sorted({_find_data_folder(obj, owners[-1]) for obj in stateful} - {""}),
+        pending_config=[f"{kind.kind}/{name}" for kind, name in pending],
+        untested_config=[fields.name(config) for config in configs if _is_untested(config, situation)],
+    )
+
+
+def compute_blast_radius(plan: Plan, situations: Mapping[str, Situation]) -> BlastRadius | None:
+    """Return the blast radius to record in the plan, or None if the plan writes nothing."""
+    steps = [step for step in plan.steps if step.verb is not Verb.NONE]
+    impacts = [compute_impact(plan, step, situations[str(step.target)]) for step in steps]
+    return summarize_impacts(plan, impacts) if steps else None
+
+
+def summarize_impacts(plan: Plan, impacts: Sequence[StepImpact]) -> BlastRadius:
+    """Merge the impacts of steps into the bounded form that a plan stores."""
+    written = {str(step.target) for step in plan.steps if step.verb is not Verb.NONE}
+    affected: dict[str, AffectedWorkload] = {}
+    dependants = (dependant for impact in impacts for dependant in impact.dependants)
+    for dependant in sorted(dependants, key=lambda entry: entry.dependency is Dependency.CALLER):
+        if (ref := reference(dependant.workload)) not in written:
+            affected.setdefault(ref, _record_dependant(dependant, plan))
+    return BlastRadius(
+        dependants=list(affected.values())[:MAX_DEPENDANTS] or None,
+        omitted_dependants=max(0, len(affected) - MAX_DEPENDANTS) or None,
+        pods_replaced=len({reference(pod) for impact in impacts for pod in impact.replaced_pods}) or None,
+        local_data=_merge_names(impact.local_data for impact in impacts),
+        pending_config=_merge_names(impact.pending_config for impact in impacts),
+        untested_config=_merge_names(impact.untested_config for impact in impacts),
+    )
+
+
+def find_unrecorded(recorded: BlastRadius, current: BlastRadius) -> list[str]:
+    """Return the dependants and config edits that exist now and are missing from a plan's record."""
+    known = {(entry.namespace, str(entry)) for entry in recorded.dependants or ()}
+    comparable = () if len(known) == MAX_DEPENDANTS and recorded.omitted_dependants else current.dependants or ()
+    untested = sorted(set(current.untested_config or ()) - set(recorded.untested_config or ()))
+    edits = sorted(set(current.pending_config or ()) - set(recorded.pending_config or ()))
+    return [
+        *(str(entry) for entry in comparable if (entry.namespace, str(entry)) not in known),
+        *(f"a pending edit of {name}" for name in edits),
+        *(f"an untested edit of ConfigMap/{name}" for name in untested),
+    ]
+
+
+def explain_pending_config(radius: BlastRadius | None, runbook: Runbook, hypothesis: Hypothesis) -> str | None:
+    """Return why the plan needs approval if it activates an edit as a side effect, or None.
+
+    A Runbook that restarts pods to replace their stale configuration may activate the edit that was diagnosed.
+    """
+    pending = set(radius.pending_config or ()) if radius is not None else set()
+    if Precondition.CONFIG_CHANGED_SINCE_START in runbook.spec.preconditions:
+        pending.discard(hypothesis.facts.get("changedSinceStart", ""))
+    return "replacing the pods activates configuration edits that have not been rolled out" if pending else None
+
+
+def _record_dependant(dependant: Dependant, plan: Plan) -> AffectedWorkload:
+    workload, recently = dependant.workload, plan.issued_at - _STABLE_AFTER
+    current = (pod for pod in dependant.pods if not pods.terminating(pod) and pods.phase(pod) != "Succeeded")
+    return AffectedWorkload(
+        kind=fields.text(workload, "kind"),
+        namespace=fields.namespace(workload),
+        name=fields.name(workload),
+        dependency=dependant.dependency,
+        healthy=not any(
+            pods.restarted_since(pod, recently) or not (pods.ready(pod) or pods.finished(pod)) for pod in current
+        ),
+    )
+
+
+def _merge_names(groups: Iterable[Sequence[str]]) -> list[str] | None:
+    return sorted({name[:256] for group in groups for name in group})[:MAX_NAMES] or None
+
+
+def _find_new_backends(step: Step, situation: Situation) -> list[Dependant]:
+    """Return the workloads that a Service selects once the step has changed its selector."""
+    if step.target.kind != "Service":
+        return []
+    selector = {pointer(key): value for key, value in fields.strings(situation.target, "spec", "selector").items()}
+    for operation in step.operations:
+        if operation.path == _SELECTOR:
+            selector = {pointer(key): value for key, value in json.loads(operation.value or "{}").items()}
+        elif operation.path.startswith(f"{_SELECTOR}/"):
+            key = operation.path.removeprefix(_SELECTOR)
+            selector.pop(key, None)
+            selector |= {key: json.loads(operation.value)} if operation.value else {}
+    selected = (
+        pod
+        for pod in _running_pods(situation)
+        if selects(selector, {pointer(key): value for key, value in fields.strings(pod, "metadata", "labels").items()})
+    )
+    return group_by_owner(selected, Dependency.BACKEND, situation.related)
+
+
+def _removes_pods(step: Step, target: Object) -> bool:
+    if step.target.kind == "Pod":
+        # An in-place resize may restart containers.
+        return step.verb in (Verb.DELETE, Verb.EVICT) or step.subresource == "resize"
+    rolls_out = any(operation.path.startswith("/spec/template") for operation in step.operations)
+    return rolls_out or step.action is ActionName.SUSPEND_JOB or _count_scaled_down(step, target) > 0
+
+
+def _count_scaled_down(step: Step, target: Object) -> int:
+    wanted = next((op.value for op in step.operations if op.path == "/spec/replicas"), None)
+    return max(0, rollouts.desired_pods(target) - int(wanted)) if wanted and wanted.isdigit() else 0
+
+
+def _find_replaced_pods(step: Step, situation: Situation) -> list[Object]:
+    if step.target.kind == "Pod":
+        return [] if step.subresource == "resize" else [situation.target]
+    running, retained = _running_pods(situation), set()
+    if step.action is ActionName.ROLLBACK_ROLLOUT:
+        number = step.parameters.get("toRevision", "")
+        # A rollback that is no longer possible is refused elsewhere; until then, assume that no pod is retained.
+        with suppress(Refusal):
+            _, restored = pick(situation, int(number) if number.isdigit() else None)
+            retained = {fields.name(pod) for pod in pods_of_revision(restored, running)}
+    return [pod for pod in running if fields.name(pod) not in retained]
+
+
+def _running_pods(situation: Situation) -> list[Object]:
+    own = situation.related.get(kinds.POD.resource, ())
+    return [pod for pod in own if not pods.finished(pod) and not pods.terminating(pod)]
+
+
+def _may_have_served(pod: Object) -> bool:
+    """Return False only if the pod's status shows that it has never been ready."""
+    started = fields.moment(pod, "status", "startTime") or fields.created(pod)
+    changed = readiness_changed_at(pod)
+    if pods.ready(pod) or started is None or changed is None:
+        return pods.phase(pod) != "Pending"
+    return changed - started > _FIRST_STATUS_DELAY
+
+
+def _find_data_folder(obj: Object, owner: Object) -> str:
+    """A StatefulSet without a claim stores its data in its pods; for other workloads the mount path decides."""
+    if fields.text(owner, "kind") == "StatefulSet":
+        return only_copy(obj, alone=False) if has_claims(obj) else local_data(obj)
+    return only_copy(obj, alone=fields.integer(owner, "spec", "replicas") == 1)
+
+
+def _is_pending(source: Source, at: datetime, replaced: Sequence[Object], situation: Situation) -> bool:
+    """Return True if a replaced pod predates an edit that the workload's owner has not rolled out."""
+    if not any(pods.phase(pod) == "Running" and not has_started_since(pod, at) for pod in replaced):
+        return False
+    if any(revision.since and revision.since >= at for revision in revisions(situation.target, situation.related)):
+        return False
+    only_at_start = read_by(pod_spec(situation.target)).get(source)
+    return only_at_start or not any(has_started_since(pod, at) for pod in _running_pods(situation))
+
+
+def _is_untested(config_map: Object, situation: Situation) -> bool:
+    """Return True if older pods still read the ConfigMap, and every pod started since its last edit has failed."""
+    readers = [(pod, at) for pod in _running_pods(situation) if (at := edited_at(config_map, pod)) is not None]
+    newer = [pod for pod, at in readers if has_started_since(pod, at)]
+    stable = (pod for pod in newer if pods.ready(pod) and not any(c.restarts for c in pods.containers(pod)))
+    return 0 < len(newer) < len(readers) and not any(stable)

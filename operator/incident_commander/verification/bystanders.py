@@ -1,0 +1,101 @@
+"""Check that no other workload in a plan's blast radius has degraded since the write. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from incident_commander.api import kinds
+from incident_commander.api.blast_radius import AffectedWorkload, Dependency
+from incident_commander.api.incident import Check, CheckResult
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.config_state import readiness_changed_at
+from incident_commander.evidence.owners import Objects
+from incident_commander.evidence.revisions import releases, revisions
+from incident_commander.evidence.topology import Topology
+from incident_commander.ports import Object
+
+BYSTANDERS_HEALTHY = "BystandersHealthy"
+NEW_PODS_START = "NewPodsStart"
+_MIN_UNREADY = timedelta(minutes=1)
+"""A pod that has been unready for less time may be starting, or may have missed a probe."""
+_RECENT_EXIT = timedelta(minutes=2)
+
+
+def check_bystanders(
+    bystanders: Sequence[AffectedWorkload], objects: Objects, since: datetime, now: datetime, *, omitted: int = 0
+) -> Check:
+    """Compare each bystander with its state before the write at ``since``.
+
+    Fail triggers an undo, which brings the original outage back. It is therefore reserved for a previously healthy
+    reader of a written ConfigMap that has no new release of its own. Any other degradation is Inconclusive.
+    """
+    topology, degraded, result = Topology(objects), [], CheckResult.INCONCLUSIVE
+    for bystander in bystanders:
+        kind = kinds.kind_named(bystander.kind)
+        # A custom resource is not read; its pods are found by their owner references.
+        custom = {"kind": bystander.kind, "metadata": {"namespace": bystander.namespace, "name": bystander.name}}
+        workload = topology.find(kind, bystander.namespace, bystander.name) if kind is not None else custom
+        if workload is None:
+            continue  # deleted by its owner
+        failing = _find_newly_failing(topology.pods_of(workload), bystander, since, now)
+        if not failing:
+            continue
+        # The owners of a drained node's pods belong to other teams.
+        name = "the owner of a replaced pod" if bystander.dependency is Dependency.OWNER else str(bystander)
+        degraded.append(f"{name} has {len(failing)} pod(s) failing since the change")
+        released = any(release.since and release.since >= since for release in releases(revisions(workload, objects)))
+        attributable = bystander.dependency is Dependency.READER and bystander.healthy and not released
+        if attributable and any(_is_persistently_failing(pod, since, now) for pod in failing):
+            result = CheckResult.FAIL
+    if omitted:
+        degraded.append(f"{omitted} more dependants were not checked")
+    if degraded:
+        return Check(name=BYSTANDERS_HEALTHY, result=result, message="; ".join(degraded)[:1024])
+    message = f"none of {len(bystanders)} dependant(s) has degraded"
+    return Check(name=BYSTANDERS_HEALTHY, result=CheckResult.PASS, message=message)
+
+
+def check_new_pods_start(untested_config: Sequence[str], has_new_ready_pod: bool) -> Check:
+    """Fail if only pods that predate a ConfigMap edit are serving, and every pod started after the edit failed."""
+    names = ", ".join(untested_config)
+    if has_new_ready_pod:
+        return Check(
+            name=NEW_PODS_START, result=CheckResult.PASS, message=f"a pod started with ConfigMap {names}"[:1024]
+        )
+    message = (
+        f"No pod has started successfully since ConfigMap {names} was edited, so the next restart may fail."
+        " Review that edit, then replace one pod to confirm"
+    )
+    return Check(name=NEW_PODS_START, result=CheckResult.FAIL, message=message[:1024])
+
+
+def _find_newly_failing(
+    own_pods: Sequence[Object], bystander: AffectedWorkload, since: datetime, now: datetime
+) -> list[Object]:
+    # Restarts in the first half of the window may still be effects of the original outage.
+    recently = now - min(_RECENT_EXIT, (now - since) / 2)
+    last_success = max(
+        (fields.created(pod) or since for pod in own_pods if pods.phase(pod) == "Succeeded"), default=None
+    )
+    failing = []
+    for pod in own_pods:
+        created = fields.created(pod) or since
+        superseded = last_success is not None and created <= last_success
+        if pods.terminating(pod) or superseded or fields.text(pod, "status", "reason") == "Evicted":
+            continue
+        # In a workload that was already failing, only the loss of a previously stable pod is new.
+        if not bystander.healthy and (created >= since or any(c.restarts for c in pods.containers(pod))):
+            continue
+        became_unready = not pods.ready(pod) and (readiness_changed_at(pod) or since) >= since.replace(microsecond=0)
+        if became_unready or pods.restarted_since(pod, recently):
+            failing.append(pod)
+    return failing
+
+
+def _is_persistently_failing(pod: Object, since: datetime, now: datetime) -> bool:
+    """Return True for a crash loop, or for a pod that was running before the write and has stayed unready."""
+    if any(container.waiting == "CrashLoopBackOff" for container in pods.containers(pod)):
+        return True
+    was_running = (fields.created(pod) or since) < since and pods.phase(pod) == "Running"
+    return was_running and not pods.ready(pod) and now - (readiness_changed_at(pod) or now) >= _MIN_UNREADY
