@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections import OrderedDict
 from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from weakref import WeakValueDictionary
 
 from incident_agents.diagnosis.certainty import SURE, certain, needed
 from incident_agents.diagnosis.engine import diagnose
@@ -19,10 +19,11 @@ from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.scope import FULL, Scope
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
+from incident_commander.ports.cache import TTLCache
 
 _FRESH = timedelta(seconds=2)
 """Long enough that agents which wake up together read once, too short to vote on an old picture."""
-_REMEMBERED = 32
+_MAX_SNAPSHOTS = 8
 _PATIENCE = timedelta(seconds=20)
 """How long an API server that restarts or throttles is waited for. A judgement on what is left of a cluster in that
 moment would be a wrong one; well below the coordinator's wait for a diagnosis."""
@@ -32,7 +33,6 @@ _SAME_OUTAGE = timedelta(seconds=60)
 
 @dataclass(slots=True)
 class _Kept:
-    until: datetime
     scope: Scope
     evidence: Evidence
     changes: bool
@@ -71,8 +71,8 @@ class EvidenceSource:
         self._parts = parts
         self._history = history
         self._changes = changes
-        self._kept: OrderedDict[str, _Kept] = OrderedDict()
-        self._locks: dict[str, asyncio.Lock] = {}
+        self._kept: TTLCache[str, _Kept] = TTLCache(clock.now, _MAX_SNAPSHOTS)
+        self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
         self._unanswered: dict[str, tuple[datetime, datetime]] = {}
 
     async def evidence(self, incident: Incident, scope: Scope | None = None) -> Evidence:
@@ -106,17 +106,17 @@ class EvidenceSource:
         uid = incident.metadata.uid
         lock = self._locks.setdefault(uid, asyncio.Lock())
         async with lock:
+            self._kept.evict_expired()  # before another snapshot is allocated
             kept = self._kept.get(uid)
             if (
                 kept is None
-                or self._clock.now() >= kept.until
                 or not (kept.scope is self._whole or kept.scope.covers(scope))
                 or (changes and not kept.changes)
             ):
                 found = await self._gather(incident, scope, self._history if changes else None)
                 self._insist(found)
-                kept = _Kept(found.captured_at + _FRESH, scope, found, changes)
-                self._keep(uid, kept)
+                kept = _Kept(scope, found, changes)
+                self._kept.put(uid, kept, found.captured_at + _FRESH)
         return kept
 
     async def _gather(self, incident: Incident, scope: Scope, history: ChangeHistory | None) -> Evidence:
@@ -146,10 +146,3 @@ class EvidenceSource:
         recent = [r for r in found.unanswered if now - self._unanswered[r][0] < _PATIENCE]
         if recent:
             raise Unavailable(f"there is no answer about {', '.join(recent)}; asking again before judging")
-
-    def _keep(self, uid: str, kept: _Kept) -> None:
-        self._kept[uid] = kept
-        self._kept.move_to_end(uid)
-        while len(self._kept) > _REMEMBERED:
-            old, _ = self._kept.popitem(last=False)
-            self._locks.pop(old, None)

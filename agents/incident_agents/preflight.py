@@ -8,6 +8,7 @@ certain to be refused is then turned down by three of six, and cannot be certifi
 from __future__ import annotations
 
 import asyncio
+import weakref
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Collection, Coroutine, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -172,12 +173,14 @@ class RulebookReader:
         self._history: list[PastAttempt] = []
         self._until: datetime | None = None
         self._lock = asyncio.Lock()
-        self._asked: OrderedDict[int, tuple[Incident, dict[str, asyncio.Future[Any]]]] = OrderedDict()
+        self._asked: OrderedDict[int, dict[str, asyncio.Future[Any]]] = OrderedDict()
 
     def _once(self, incident: Incident, what: str, reading: Callable[[], Coroutine[Any, Any, T]]) -> Awaitable[T]:
         """What is asked several times for one vote, by the agent and by its judge, is read once."""
-        # The Incident is kept beside the answers, so that no other one gets its id meanwhile.
-        _, asked = self._asked.setdefault(id(incident), (incident, {}))
+        if id(incident) not in self._asked:
+            # Each reconcile parses its own Incident, so the reads are released when that reconcile ends.
+            weakref.finalize(incident, self._asked.pop, id(incident), None)
+        asked = self._asked.setdefault(id(incident), {})
         self._asked.move_to_end(id(incident))
         while len(self._asked) > _VOTES_AT_ONCE:
             self._asked.popitem(last=False)

@@ -61,7 +61,11 @@ def diagnose(evidence: Evidence, incident: Incident | None, now: datetime) -> Di
 
     Pure. Never raises for what stands in the evidence, whatever its shape.
     """
-    return work_up(evidence, incident, now).diagnosis
+    workup = work_up(evidence, incident, now)
+    # Cached lookups refer back to the case. The cycle would retain the evidence until a full garbage collection,
+    # which an idle process never runs.
+    vars(workup.case).clear()
+    return workup.diagnosis
 
 
 def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Workup:

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import weakref
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Hashable
+from contextvars import Context
 from datetime import datetime, timedelta
 from typing import Generic, TypeVar
 
@@ -12,6 +14,74 @@ from incident_commander.ports import Clock
 
 _K = TypeVar("_K", bound=Hashable)
 _V = TypeVar("_V")
+_MIN_SWEEP_SECONDS = 1.0
+
+
+class TTLCache(Generic[_K, _V]):
+    """An LRU cache of at most ``size`` values that releases each value when it expires, even while unused.
+
+    Only ``now`` decides expiry. The event loop's timer just triggers a sweep, so simulated time stays deterministic.
+    """
+
+    def __init__(self, now: Callable[[], datetime], size: int) -> None:
+        self._now = now
+        self._size = size
+        self._entries: OrderedDict[_K, tuple[datetime, _V]] = OrderedDict()
+        self._timer: asyncio.TimerHandle | None = None
+
+    def __contains__(self, key: _K) -> bool:
+        entry = self._entries.get(key)
+        return entry is not None and self._now() < entry[0]
+
+    def __getitem__(self, key: _K) -> _V:
+        """Return the value of a key that was just tested with ``in``, and mark it as recently used."""
+        self._entries.move_to_end(key)
+        return self._entries[key][1]
+
+    def get(self, key: _K) -> _V | None:
+        """Return the value, or None if it is missing or expired."""
+        return self[key] if key in self else None  # noqa: SIM401 this is get()
+
+    def put(self, key: _K, value: _V, expires_at: datetime) -> None:
+        """Store a value until ``expires_at``. Requires a running event loop."""
+        self.discard(key)
+        if expires_at <= self._now():
+            return
+        self._entries[key] = (expires_at, value)
+        if len(self._entries) > self._size:
+            self._entries.popitem(last=False)
+        self._schedule_sweep(expires_at)
+
+    def discard(self, key: _K) -> None:
+        """Remove the key if it is present."""
+        self._entries.pop(key, None)
+
+    def evict_expired(self) -> None:
+        """Release expired values without waiting for the next sweep."""
+        now = self._now()
+        for key in [key for key, (expires_at, _) in self._entries.items() if expires_at <= now]:
+            del self._entries[key]
+
+    def _schedule_sweep(self, at: datetime) -> None:
+        loop = asyncio.get_running_loop()
+        when = loop.time() + max(_MIN_SWEEP_SECONDS, (at - self._now()).total_seconds())
+        if self._timer is not None:
+            if self._timer.when() <= when:
+                return
+            self._timer.cancel()
+        # The timer must keep neither the cache nor the caller's context variables alive.
+        self._timer = loop.call_at(when, _call_if_alive, weakref.WeakMethod(self._sweep), context=Context())
+
+    def _sweep(self) -> None:
+        self._timer = None
+        self.evict_expired()
+        if self._entries:
+            self._schedule_sweep(min(expires_at for expires_at, _ in self._entries.values()))
+
+
+def _call_if_alive(reference: weakref.WeakMethod[Callable[[], None]]) -> None:
+    if (method := reference()) is not None:
+        method()
 
 
 class Remembered(Generic[_K, _V]):
@@ -22,27 +92,22 @@ class Remembered(Generic[_K, _V]):
 
     def __init__(self, clock: Clock, size: int, seconds: Callable[[_V], float]) -> None:
         self._clock = clock
-        self._size = size
         self._seconds = seconds
-        self._values: OrderedDict[_K, tuple[datetime, _V]] = OrderedDict()
+        self._values: TTLCache[_K, _V] = TTLCache(clock.now, size)
         self._asking: dict[_K, asyncio.Task[_V]] = {}
 
     def knows(self, key: _K) -> bool:
         """Whether an answer needs no further request: it is remembered, or being asked for."""
-        found = self._values.get(key)
-        return key in self._asking or (found is not None and self._clock.now() < found[0])
+        return key in self._asking or key in self._values
 
     def peek(self, key: _K) -> _V | None:
         """The remembered value, or None."""
-        found = self._values.get(key)
-        return found[1] if found is not None and self._clock.now() < found[0] else None
+        return self._values.get(key)
 
     async def get(self, key: _K, ask: Callable[[], Awaitable[_V]]) -> _V:
         """The remembered value, or what ``ask`` answers. Its errors reach all who wait, and are not remembered."""
-        found = self._values.get(key)
-        if found is not None and self._clock.now() < found[0]:
-            self._values.move_to_end(key)
-            return found[1]
+        if key in self._values:
+            return self._values[key]
         task = self._asking.get(key)
         if task is None:
             task = asyncio.ensure_future(self._ask(key, ask))
@@ -52,17 +117,13 @@ class Remembered(Generic[_K, _V]):
 
     def forget(self, key: _K) -> None:
         """Ask again next time."""
-        self._values.pop(key, None)
+        self._values.discard(key)
 
     def put(self, key: _K, value: _V) -> None:
         """Remember what was asked for otherwise."""
         seconds = self._seconds(value)
-        if seconds <= 0:
-            return
-        self._values[key] = (self._clock.now() + timedelta(seconds=seconds), value)
-        self._values.move_to_end(key)
-        if len(self._values) > self._size:
-            self._values.popitem(last=False)
+        if seconds > 0:
+            self._values.put(key, value, self._clock.now() + timedelta(seconds=seconds))
 
     async def _ask(self, key: _K, ask: Callable[[], Awaitable[_V]]) -> _V:
         try:

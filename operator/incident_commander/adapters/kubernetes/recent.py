@@ -6,6 +6,7 @@ import asyncio
 import math
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Coroutine
+from contextlib import suppress
 from contextvars import ContextVar
 from dataclasses import dataclass, field
 from typing import Any
@@ -37,7 +38,12 @@ def one_look(told: Object | None = None) -> None:
     Else a judgement that is slow because the machine is busy would ask for more than a quick one.
     ``told``: the Incident as the watch has just shown it. It answers the first who asks; the next wants to know anew.
     """
-    _look.set(_Look(told))
+    look = _Look(told)
+    _look.set(look)
+    with suppress(RuntimeError):  # no event loop, so no list is read
+        if (task := asyncio.current_task()) is not None:
+            # Pooled connections and timers inherit the task's context and would retain its lists.
+            task.add_done_callback(lambda _: look.lists.clear())
 
 
 class RecentLists:

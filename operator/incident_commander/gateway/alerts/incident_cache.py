@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import OrderedDict
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
@@ -12,10 +11,13 @@ from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.intake.correlation_key import Lane
 from incident_commander.intake.known import Known, known_incident
 from incident_commander.ports import Clock, Cluster
+from incident_commander.ports.cache import TTLCache
 from incident_commander.ports.cluster import pages
 
 _FRESH = timedelta(seconds=15)
 """How long an Incident may be gone before alerts told again are stored again, at most."""
+_RETENTION = timedelta(minutes=5)
+"""A stale reading outlives any write based on it, because ``stored`` merges the result into it."""
 _ENDED = 4
 """Ended Incidents kept per lane, besides those that people have; older ones are found again by their names."""
 
@@ -34,15 +36,13 @@ class IncidentCache:
     def __init__(self, cluster: Cluster, clock: Clock, size: int = 1024) -> None:
         self._cluster = cluster
         self._clock = clock
-        self._size = size
-        self._readings: OrderedDict[tuple[str, str], Reading] = OrderedDict()
+        self._readings: TTLCache[tuple[str, str], Reading] = TTLCache(clock.now, size)
 
     def get(self, lane: Lane) -> Reading | None:
         """What is known, if it is fresh."""
         reading = self._readings.get((lane.namespace, lane.hash))
         if reading is None or self._clock.now() - reading.at > _fresh(lane):
             return None
-        self._readings.move_to_end((lane.namespace, lane.hash))
         return reading
 
     async def load(self, lane: Lane) -> Reading:
@@ -62,13 +62,10 @@ class IncidentCache:
 
     def forget(self, lane: Lane) -> None:
         """What is known proved wrong."""
-        self._readings.pop((lane.namespace, lane.hash), None)
+        self._readings.discard((lane.namespace, lane.hash))
 
     def _put(self, lane: Lane, reading: Reading) -> None:
-        self._readings[lane.namespace, lane.hash] = reading
-        self._readings.move_to_end((lane.namespace, lane.hash))
-        if len(self._readings) > self._size:
-            self._readings.popitem(last=False)
+        self._readings.put((lane.namespace, lane.hash), reading, self._clock.now() + _RETENTION)
 
 
 def _fresh(lane: Lane) -> timedelta:

@@ -1,0 +1,100 @@
+"""Caches release expired data without further use and without a garbage collection."""
+
+import asyncio
+import gc
+import weakref
+from collections.abc import Iterator
+from contextvars import Context, copy_context
+from datetime import timedelta
+from typing import Any
+
+import pytest
+
+from incident_agents.evidence_source import EvidenceSource
+from incident_agents.preflight import RulebookReader
+from incident_commander.adapters.kubernetes.recent import RecentLists, one_look
+from incident_commander.api import kinds
+from incident_commander.evidence.evidence import Evidence
+from incident_commander.ports import cache
+from incident_rehearsal.behaviour import Behaviour
+from incident_rehearsal.clock import VirtualClock
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.world import World
+from tests.unit.agents.board import an_incident
+
+
+class Payload(dict[str, Any]):
+    """An object that supports weak references."""
+
+
+@pytest.fixture(autouse=True)
+def without_garbage_collection() -> Iterator[None]:
+    gc.disable()
+    yield
+    gc.enable()
+
+
+@pytest.fixture
+def world() -> World:
+    world = World(seed=1)
+    world.add_namespace("shop")
+    world.add_node("node-1")
+    Service(world, "shop", "web", lambda _: Behaviour(), ("1.0",), 2).deploy()
+    world.clock.advance(60)
+    return world
+
+
+async def fire_timers(monkeypatch: pytest.MonkeyPatch, seconds: float) -> None:
+    loop = asyncio.get_running_loop()
+    time = loop.time
+    monkeypatch.setattr(loop, "time", lambda: time() + seconds)
+    for _ in range(3):
+        await asyncio.sleep(0)
+
+
+def count_snapshots() -> int:
+    return sum(type(obj) is Evidence for obj in gc.get_objects())
+
+
+async def test_an_idle_agent_releases_its_snapshot(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
+    source = EvidenceSource(world.cluster(), None, world.clock)
+    before = count_snapshots()
+    await source.diagnosis(an_incident())
+    assert count_snapshots() > before
+    world.clock.advance(3)
+    await fire_timers(monkeypatch, 3)
+    assert count_snapshots() == before
+
+
+async def test_values_expire_one_by_one_by_the_injected_clock(monkeypatch: pytest.MonkeyPatch) -> None:
+    clock = VirtualClock()
+    values: cache.TTLCache[int, Payload] = cache.TTLCache(clock.now, 8)
+    for seconds in (60, 5):
+        values.put(seconds, Payload(), clock.now() + timedelta(seconds=seconds))
+    references = [weakref.ref(values[5]), weakref.ref(values[60])]
+    for simulated, real, alive in ((0, 6, [True, True]), (6, 6, [False, True]), (60, 60, [False, False])):
+        clock.advance(simulated)
+        await fire_timers(monkeypatch, real)
+        assert [reference() is not None for reference in references] == alive
+
+
+async def test_guard_inputs_are_released_with_the_incident(world: World) -> None:
+    reader, incident = RulebookReader(world.cluster(), "incident-commander"), an_incident()
+    await reader.read(incident, [], world.clock.now())
+    assert reader._asked
+    del incident
+    assert not reader._asked
+
+
+async def test_an_inherited_context_retains_no_lists(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def list_pods() -> list[Any]:
+        return [Payload()]
+
+    async def reconcile() -> tuple[Context, weakref.ref[Any]]:
+        one_look()
+        pods = await RecentLists(1).get((kinds.POD, "shop", None, None), list_pods)
+        return copy_context(), weakref.ref(pods[0])
+
+    _context, pod = await asyncio.create_task(reconcile())
+    await fire_timers(monkeypatch, 2)
+    assert pod() is None
