@@ -165,9 +165,12 @@ TRANSPARENCY = Dashboard(
                 ),
                 Panel(
                     "Circuit breaker tripped",
-                    "Yes: nothing is carried out until a person closes it (incident-commander breaker reset).",
+                    "Yes: fixes are stopped in the cluster, or in a namespace (incident-commander breaker status).",
                     Unit.YES_NO,
-                    [Target(most(incidents.CIRCUIT_BREAKER_STATE, (), 'state="Tripped"'), "tripped", instant=True)],
+                    [
+                        Target(most(incidents.CIRCUIT_BREAKER_STATE, (), 'state="Tripped"'), "cluster", instant=True),
+                        Target(f"{most(incidents.NAMESPACE_BREAKERS, ())} > bool 0", "a namespace", instant=True),
+                    ],
                     "stat",
                     4,
                     decimals=0,

@@ -92,6 +92,10 @@
   labels: {}
   fires: ['incident_commander_circuit_breaker_state{state="Tripped"} 0x50 1x10', 'incident_commander_circuit_breaker_state{state="Closed"} 1x50 0x10']
   quiet: ['incident_commander_circuit_breaker_state{state="Tripped"} 0x60', 'incident_commander_circuit_breaker_state{state="Closed"} 1x60']
+- alert: IncidentCommanderNamespaceBreakerTripped
+  labels: {}
+  fires: ['incident_commander_namespace_circuit_breakers{state="Tripped"} 0x50 1x10']
+  quiet: ['incident_commander_namespace_circuit_breakers{state="Tripped"} 0x60']
 - alert: IncidentCommanderUndoFailed
   labels: {}
   fires: ['incident_commander_undo_results_total{result="Failed"} 0x50 1x10', 'incident_commander_undo_results_total{result="Undone"} 0x60']

@@ -219,6 +219,14 @@ groups:
           summary: The circuit breaker has tripped; nothing is carried out any more.
           description: >-
             Too many of the last attempts failed or were undone. Only a person closes it again.
+      - alert: IncidentCommanderNamespaceBreakerTripped
+        expr: max(incident_commander_namespace_circuit_breakers{state="Tripped"}) > 0
+        labels: {severity: warning}
+        annotations:
+          runbook_url: docs/runbooks/alerts/IncidentCommanderNamespaceBreakerTripped.md
+          summary: The circuit breaker of a namespace has tripped.
+          description: >-
+            Fixes are stopped in {{ $value }} namespace(s) until their circuit breakers are reset.
       - alert: IncidentCommanderUndoFailed
         expr: sum(increase(incident_commander_undo_results_total{result="Failed"}[1h])) > 0
         labels: {severity: critical}

@@ -1,4 +1,4 @@
-"""The cluster-wide circuit breaker: trips by itself, is closed by a person only."""
+"""Trip the circuit breaker of a namespace or of the cluster. Resets are manual."""
 
 from __future__ import annotations
 
@@ -11,8 +11,9 @@ from incident_commander.api.incident import StepOutcome
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.errors import AlreadyExists
+from incident_commander.guards.breaker import ATTEMPTS_FAILED, scope_key
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
-from incident_commander.guards.guard import PastAttempt
+from incident_commander.guards.guard import Breaker, PastAttempt
 from incident_commander.ports import Cluster, PatchType
 
 _BAD = frozenset({StepOutcome.FAILED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
@@ -53,11 +54,55 @@ def should_trip(
     history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime | None, rule: BreakerRule
 ) -> str | None:
     """Why the breaker must trip, or None."""
-    found = lately(history, now=now, reset_at=reset_at, rule=rule)
+    return _explain_trip(lately(history, now=now, reset_at=reset_at, rule=rule), rule)
+
+
+def select_attempts(
+    history: Sequence[PastAttempt], state: Breaker, scope: str | None, *, now: datetime, rule: BreakerRule
+) -> Lately:
+    """Select the attempts that count towards a namespace's breaker, or the cluster's if ``scope`` is None.
+
+    The cluster's breaker counts only the latest failure of each namespace, so one team cannot trip it.
+    """
+
+    def is_after_reset(past: PastAttempt) -> bool:
+        reset_at = state.namespaces.get(_get_namespace(past), Breaker()).reset_at
+        return reset_at is None or (past.attempt.finished_at or now) > reset_at
+
+    attempts = sorted(filter(is_after_reset, history), key=lambda past: past.attempt.finished_at or now)
+    if scope is None:
+        failures = {_get_namespace(past): past for past in attempts if past.attempt.outcome in _BAD}
+        attempts = [*(past for past in attempts if past.attempt.outcome in _GOOD), *failures.values()]
+    else:
+        attempts = [past for past in attempts if _get_namespace(past) == scope]
+    return lately(attempts, now=now, reset_at=state.reset_at, rule=rule)
+
+
+def find_trips(
+    history: Sequence[PastAttempt], state: Breaker, *, now: datetime, rule: BreakerRule
+) -> dict[str | None, str]:
+    """Return the reason for each closed breaker that must trip, by namespace. The cluster's key is None."""
+    recent = [past for past in history if now - (past.attempt.finished_at or now) < rule.window]
+    failing = sorted({_get_namespace(past) for past in recent if past.attempt.outcome in _BAD})
+    breakers: dict[str | None, Breaker] = {name: state.namespaces.get(name, Breaker()) for name in failing}
+    breakers[None] = state
+    return {
+        scope: reason
+        for scope, breaker in breakers.items()
+        if not breaker.tripped
+        and (reason := _explain_trip(select_attempts(recent, state, scope, now=now, rule=rule), rule))
+    }
+
+
+def _get_namespace(past: PastAttempt) -> str:
+    return past.incident.partition("/")[0]
+
+
+def _explain_trip(found: Lately, rule: BreakerRule) -> str | None:
     if len(found.bad) < rule.failures:
         return None
     names = ", ".join(f"{p.incident} ({_what(p)})" for p in found.bad)
-    return f"{len(found.bad)} of the last {len(found.last)} attempts failed or were undone: {names}"[:1000]
+    return f"{len(found.bad)} of the last {len(found.last)} {ATTEMPTS_FAILED}: {names}"[:1000]
 
 
 def once_undone(history: Sequence[PastAttempt], undone: PastAttempt, now: datetime) -> list[PastAttempt]:
@@ -72,9 +117,10 @@ def _what(past: PastAttempt) -> str:
     return f"taken back by {past.undone_by}" if undone else past.attempt.outcome.value
 
 
-async def trip(cluster: Cluster, namespace: str, reason: str, now: datetime) -> None:
-    """Open the breaker; nothing is executed any more until a person closes it."""
+async def trip(cluster: Cluster, namespace: str, reason: str, now: datetime, scope: str | None = None) -> None:
+    """Trip the breaker of the namespace ``scope``, or of the cluster. ``namespace`` is the operator's."""
     data = {"state": "Tripped", "reason": reason, "trippedAt": format_time(now)}
+    data = {scope_key(key, scope): value for key, value in data.items()}
     body = {"metadata": {"name": BREAKER_CONFIG_MAP}, "data": data}
     try:
         await cluster.create(kinds.CONFIG_MAP, namespace, body, field_manager=FIELD_MANAGER_EXECUTOR)

@@ -223,13 +223,13 @@ class Executor:
 
     async def _trip_if_needed(self) -> None:
         namespace, now = self._settings.operator_namespace, self._clock.now()
-        state, reset_at = await read_breaker(self._cluster, namespace)
+        state, _ = await read_breaker(self._cluster, namespace)
         if state.tripped:
             return
         await self._know_the_past()
-        why = breaker.should_trip(self.ledger.history(), now=now, reset_at=reset_at, rule=self._settings.breaker)
-        if why is not None:
-            await breaker.trip(self._cluster, namespace, why, now)
+        trips = breaker.find_trips(self.ledger.history(), state, now=now, rule=self._settings.breaker)
+        for scope, reason in trips.items():
+            await breaker.trip(self._cluster, namespace, reason, now, scope)
 
 
 def _targets(*attempts: Attempt) -> list[str]:

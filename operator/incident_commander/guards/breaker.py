@@ -1,13 +1,46 @@
-"""The cluster-wide circuit breaker is closed."""
+"""The circuit breakers of the cluster and of the namespace are closed."""
 
 from __future__ import annotations
 
-from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
+from collections.abc import Mapping
+from dataclasses import replace
+
+from incident_commander.evidence import fields
+from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, allow, deny
+
+ATTEMPTS_FAILED = "attempts failed or were undone"
+"""In the reason for an automatic trip. The names of the Incidents follow it."""
 
 
 def breaker_closed(given: GuardInput) -> GuardVerdict:
     """Waiting does not help: a person looks at what went wrong and closes it."""
-    if not given.breaker.tripped:
-        return allow("BreakerClosed")
-    why = given.breaker.reason or "no reason was recorded"
-    return deny("BreakerTripped", f"the circuit breaker is open ({why}); nothing is done until a person closes it")
+    if given.breaker.tripped:
+        # The Incidents that tripped it belong to other namespaces, so their names are dropped.
+        why = "".join(given.breaker.reason.partition(ATTEMPTS_FAILED)[:2]) or "no reason was recorded"
+        return deny("BreakerTripped", f"the circuit breaker is open ({why}); nothing is done until a person closes it")
+    for namespace in list_tripped_namespaces(given.breaker):
+        if namespace in (given.incident.metadata.namespace, given.step.target.namespace):
+            reset = f"kubectl incident breaker reset -n {namespace}"
+            return deny("NamespaceBreakerTripped", f"too many fixes failed in {namespace}; to resume, run `{reset}`")
+    return allow("BreakerClosed")
+
+
+def list_tripped_namespaces(breaker: Breaker) -> list[str]:
+    """Return the sorted names of the namespaces whose own breaker is tripped."""
+    return sorted(name for name, own in breaker.namespaces.items() if own.tripped)
+
+
+def scope_key(key: str, scope: str | None) -> str:
+    """Return a key of the breaker ConfigMap for a namespace (``shop.state``) or, without one, for the cluster."""
+    return f"{scope}.{key}" if scope else key
+
+
+def parse_breaker(data: Mapping[str, str]) -> Breaker:
+    """Parse the data of the breaker ConfigMap."""
+
+    def parse(scope: str | None) -> Breaker:
+        state, reason, reset_at = (data.get(scope_key(key, scope), "") for key in ("state", "reason", "resetAt"))
+        return Breaker(state == "Tripped", reason, fields.parse_moment(reset_at))
+
+    namespaces = (key.removesuffix(".state") for key in data if key.endswith(".state"))
+    return replace(parse(None), namespaces={name: parse(name) for name in namespaces})

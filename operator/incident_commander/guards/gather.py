@@ -24,6 +24,7 @@ from incident_commander.errors import Conflict, Forbidden, NotFound, Refusal, Un
 from incident_commander.evidence import fields
 from incident_commander.evidence.situation import read_situation
 from incident_commander.guards.attempt_record import from_text, past_attempts
+from incident_commander.guards.breaker import parse_breaker
 from incident_commander.guards.guard import Breaker, PastAttempt
 from incident_commander.planning.policy import select_policy, understood
 from incident_commander.planning.runbooks import packaged_runbook, runbooks_of
@@ -174,7 +175,5 @@ async def breaker_record(cluster: Cluster, namespace: str) -> Mapping[str, str]:
 
 async def read_breaker(cluster: Cluster, namespace: str) -> tuple[Breaker, datetime | None]:
     """State and time of the last reset."""
-    data = await breaker_record(cluster, namespace)
-    reset = data.get("resetAt")
-    reset_at = datetime.fromisoformat(reset.replace("Z", "+00:00")) if reset else None
-    return Breaker(tripped=data.get("state") == "Tripped", reason=data.get("reason", "")), reset_at
+    breaker = parse_breaker(await breaker_record(cluster, namespace))
+    return breaker, breaker.reset_at

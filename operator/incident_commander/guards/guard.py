@@ -41,10 +41,13 @@ class TakenOver:
 
 @dataclass(frozen=True, slots=True)
 class Breaker:
-    """The cluster-wide circuit breaker. Only a person closes it again."""
+    """A circuit breaker. It is only ever reset manually."""
 
     tripped: bool = False
     reason: str = ""
+    reset_at: datetime | None = None
+    namespaces: Mapping[str, Breaker] = field(default_factory=dict)
+    """On the cluster-wide breaker: the breaker of each namespace that has ever tripped."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -19,7 +19,9 @@ from incident_commander.consensus.membership import members_of, quorum
 from incident_commander.coordinator.gather import read_agents
 from incident_commander.errors import ClusterError, TooFewAgents
 from incident_commander.evidence import fields
+from incident_commander.guards.breaker import list_tripped_namespaces
 from incident_commander.guards.gather import read_breaker
+from incident_commander.guards.guard import Breaker
 from incident_commander.ports import Clock, Cluster, Object
 from incident_commander.runtime.lease import kept
 
@@ -43,10 +45,13 @@ async def watch_agents(
 async def watch_breaker(cluster: Cluster, gauge: BreakerGauge, namespace: str, stop: asyncio.Event) -> None:
     """Until ``stop`` is set."""
 
-    async def read() -> bool:
-        return (await read_breaker(cluster, namespace))[0].tripped
+    async def read() -> Breaker:
+        return (await read_breaker(cluster, namespace))[0]
 
-    await _show(read, gauge.show, partial(_breaker_log.warning, "The circuit breaker cannot be looked at"), stop)
+    def show(breaker: Breaker | None) -> None:
+        gauge.show(breaker.tripped if breaker else None, len(list_tripped_namespaces(breaker or Breaker())))
+
+    await _show(read, show, partial(_breaker_log.warning, "The circuit breaker cannot be looked at"), stop)
 
 
 async def _show(

@@ -89,3 +89,13 @@ def test_who_may_not_read_policies_is_told_of_the_breaker_all_the_same() -> None
     where = Stage()
     where.cluster.refuse[("list", "remediationpolicies.incidentcommander.io")] = Forbidden("no")
     assert "closed" in where.run("breaker", "status").out
+
+
+def test_a_namespace_breaker_is_listed_and_reset_by_name() -> None:
+    where = stage(**{"shop.state": "Tripped", "billing.state": "Tripped"})
+    assert "breaker reset -n shop" in where.run("breaker", "status").out
+    assert where.run("breaker", "reset", "-y").code != 0
+    assert "breaker reset -n billing" in where.run("breaker", "reset", "-n", "shop", "-y").out
+    ((_, _, body),) = where.cluster.patches
+    assert body["data"]["shop.state"] == "Closed"
+    assert all(key.startswith("shop.") for key in body["data"])

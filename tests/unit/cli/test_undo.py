@@ -89,7 +89,11 @@ def after(others: int, **breaker: str) -> Stage:
             "number 2 of 3 that failed or were taken back within 1 h: one more stops all fixes",
             "Should the next",
         ),
-        (after(2), "this stops all fixes in the cluster, until a person closes the circuit breaker", "All fixes stop"),
+        (
+            after(2),
+            "this stops all fixes in namespace shop, until a person closes the circuit breaker",
+            "All fixes stop",
+        ),
         (after(2, resetAt="2026-03-01T11:45:00Z"), "", ""),
         (after(2, state="Tripped"), "", ""),
     ],
@@ -109,7 +113,7 @@ def test_who_may_not_read_what_failed_lately_is_told_the_rule() -> None:
     stage.cluster.refuse[("get", "configmaps")] = errors.Forbidden("no")
     ran = stage.run("undo", "web-crash", "-y")
     assert ran.code == 0
-    assert "3 fixes that fail or are taken back within 1 h stop all fixes in the cluster" in words(ran.out)
+    assert "3 fixes that fail or are taken back within 1 h stop all fixes in namespace shop" in words(ran.out)
 
 
 @pytest.mark.parametrize(("found", "told"), [(CheckResult.PASS, True), (None, True), (CheckResult.FAIL, False)])

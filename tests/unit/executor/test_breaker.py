@@ -3,8 +3,11 @@
 from dataclasses import replace
 from datetime import timedelta
 
+import pytest
+
 from incident_commander.api.incident import StepOutcome
-from incident_commander.executor.breaker import BreakerRule, lately, once_undone, should_trip
+from incident_commander.executor.breaker import BreakerRule, find_trips, lately, once_undone, should_trip
+from incident_commander.guards.breaker import parse_breaker
 from tests.unit.guards.scene import NOW, past
 
 RULE = BreakerRule()
@@ -30,3 +33,23 @@ def test_what_is_about_to_be_undone_is_foreseen() -> None:
     assert len(lately(history, now=NOW, reset_at=None, rule=RULE).bad) == 1
     after = once_undone(history, stands, NOW)
     assert [p.incident_uid for p in lately(after, now=NOW, reset_at=None, rule=RULE).bad] == ["b", "a"]
+
+
+@pytest.mark.parametrize(
+    ("failed_in", "data", "expected"),
+    [
+        ("aaa", {}, {"a"}),
+        ("aab", {}, set()),
+        ("aaabbb", {"a.state": "Tripped"}, {"b"}),
+        ("abc", {}, {None}),
+        ("aaabc", {"a.state": "Closed", "a.resetAt": NOW.isoformat()}, set()),
+    ],
+)
+def test_only_failures_across_namespaces_stop_the_cluster(
+    failed_in: str, data: dict[str, str], expected: set[str | None]
+) -> None:
+    history = [
+        replace(past(StepOutcome.UNDONE, minutes_ago=30 - n), incident=f"{namespace}/web-{n}")
+        for n, namespace in enumerate(failed_in)
+    ]
+    assert set(find_trips(history, parse_breaker(data), now=NOW, rule=RULE)) == expected

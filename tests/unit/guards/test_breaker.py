@@ -1,6 +1,6 @@
 """The circuit breaker stops everything until a person closes it."""
 
-from incident_commander.guards.breaker import breaker_closed
+from incident_commander.guards.breaker import breaker_closed, parse_breaker
 from incident_commander.guards.guard import Breaker
 from tests.unit.guards.scene import scene
 
@@ -13,3 +13,13 @@ def test_open_stops_and_waiting_does_not_help() -> None:
 
 def test_closed_allows() -> None:
     assert breaker_closed(scene()).allowed
+
+
+def test_a_namespace_breaker_stops_only_its_namespace() -> None:
+    assert breaker_closed(scene(breaker=parse_breaker({"shop.state": "Tripped"}))).reason == "NamespaceBreakerTripped"
+    assert breaker_closed(scene(breaker=parse_breaker({"billing.state": "Tripped"}))).allowed
+
+
+def test_incidents_of_other_namespaces_are_not_named() -> None:
+    breaker = Breaker(True, "3 of the last 5 attempts failed or were undone: billing/web (Failed)")
+    assert "billing" not in breaker_closed(scene(breaker=breaker)).message

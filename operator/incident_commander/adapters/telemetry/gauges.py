@@ -89,11 +89,14 @@ class BreakerGauge:
 
     def __init__(self, registry: CollectorRegistry) -> None:
         self._tripped = incidents.CIRCUIT_BREAKER_STATE.make(registry)
+        self._namespaces = incidents.NAMESPACE_BREAKERS.make(registry)
 
-    def show(self, tripped: bool | None) -> None:
+    def show(self, tripped: bool | None, tripped_namespaces: int = 0) -> None:
         """None: the API server could not be asked."""
         self._tripped.clear()
+        self._namespaces.clear()
         if tripped is not None:
+            self._namespaces.labels("Tripped").set(tripped_namespaces)
             for state, now in (("Closed", not tripped), ("Tripped", tripped)):
                 self._tripped.labels(state).set(now)
 

@@ -26,7 +26,7 @@ from incident_commander.cli.options import (
 
 RoleName = Literal["detection", "diagnosis", "prediction", "resolution", "communication", "verification"]
 
-breaker = group("See or reset the circuit breaker. While it is tripped, nothing is carried out anywhere.")
+breaker = group("Show or reset the circuit breakers, which stop fixes in a namespace or the whole cluster.")
 
 
 app = group()
@@ -181,17 +181,25 @@ def breaker_status(operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESP
     return lambda desk: breaker.status(desk, operator_namespace)
 
 
-@command(breaker, 'kubectl incident breaker reset --reason "the registry is back"', name="reset")
+@command(
+    breaker,
+    'kubectl incident breaker reset --reason "the registry is back"',
+    "kubectl incident breaker reset -n shop",
+    name="reset",
+)
 @on_cluster
 def breaker_reset(
     reason: ReasonOption = "",
     yes: YesOption = False,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
+    namespace: Annotated[
+        str | None, typer.Option("--namespace", "-n", help="Reset this namespace's breaker; default: the cluster's.")
+    ] = None,
 ) -> Work:
     """Close it, so that plans are carried out."""
     from incident_commander.cli.work import breaker
 
-    return lambda desk: breaker.reset(desk, operator_namespace, reason=reason, yes=yes)
+    return lambda desk: breaker.reset(desk, operator_namespace, reason=reason, yes=yes, scope=namespace)
 
 
 @command(

@@ -20,6 +20,7 @@ from incident_commander.cli.doctor.runbooks import runbooks
 from incident_commander.cli.doctor.scope import scope, system_namespaces
 from incident_commander.consensus.envelope import key_counts
 from incident_commander.consensus.membership import MIN_MEMBERS, is_quarantined, members_of, quorum
+from incident_commander.guards.breaker import list_tripped_namespaces, parse_breaker
 from incident_commander.ports import Object
 from incident_commander.runtime.lease import kept
 
@@ -187,6 +188,12 @@ def breaker(facts: Facts) -> Iterator[Finding]:
             "Breaker",
             f"tripped at {facts.breaker.get('trippedAt', 'an unknown time')}: {facts.breaker.get('reason', '')}",
             "look at the Incidents named, then: incident-commander breaker reset --reason ...",
+        )
+    elif namespaces := list_tripped_namespaces(parse_breaker(facts.breaker)):
+        yield warn(
+            "Breaker",
+            f"tripped for these namespaces: {', '.join(namespaces)}",
+            f"see `incident-commander breaker status`, then: incident-commander breaker reset -n {namespaces[0]}",
         )
     else:
         yield ok("Breaker", "closed")

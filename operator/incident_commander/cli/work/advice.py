@@ -139,6 +139,9 @@ def _in_the_way(incident: Incident, program: str) -> str:
     """What kept plans from being carried out and only a person can clear, with the command; empty otherwise."""
     status, ref = incident.status, incident.spec.target_ref
     said = " ".join((status.message, *(entry.message for entry in status.timeline)))
+    if "NamespaceBreakerTripped" in said:
+        reset = f"{program} breaker reset -n {incident.metadata.namespace} --reason ..."
+        return f"; fixes in this namespace are stopped until its circuit breaker is reset: `{reset}`"
     if "BreakerTripped" in said:
         return f"; nothing is carried out until the circuit breaker is closed: `{program} breaker reset --reason ...`"
     if UNDONE_BY_PERSON in said and ref is not None:

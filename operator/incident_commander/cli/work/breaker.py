@@ -1,4 +1,4 @@
-"""breaker status, breaker reset: the switch that stops every action of the cluster, and that only people close."""
+"""breaker status, breaker reset: show and reset the circuit breakers of the cluster and of namespaces."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from incident_commander.cli.work.failure import INSTALL, CommandError, ExitCode
 from incident_commander.cli.work.session import Desk
 from incident_commander.errors import Forbidden, NotFound
 from incident_commander.evidence import fields
+from incident_commander.guards.breaker import list_tripped_namespaces, parse_breaker, scope_key
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.ports import Object
 
@@ -23,23 +24,33 @@ async def status(desk: Desk, operator_namespace: str) -> None:
     """Whether it is tripped, since when and why."""
     stored = await _read(desk, operator_namespace)
     data = fields.strings(stored, "data")
+    namespaces = list_tripped_namespaces(parse_breaker(data))
+    for name in namespaces:
+        desk.out.print(Text.assemble(("Stopped", "bold red"), styled(f" in namespace {name} {_stopped(stored, name)}")))
+        desk.tell_command("To resume", f"{desk.program} breaker reset -n {name} --reason ...")
     if data.get("state") == _TRIPPED:
         desk.out.print(Text.assemble(("Stopped", "bold red"), styled(f" {_stopped(stored)}")))
         desk.tell_command("Nothing is carried out until", f"{desk.program} breaker reset --reason ...")
         return
-    desk.out.print(Text.assemble(("closed", "bold green"), "; plans may be carried out"))
+    elsewhere = " for all other namespaces" if namespaces else ""
+    desk.out.print(Text.assemble(("closed", "bold green"), f"{elsewhere}; plans may be carried out"))
     if data.get("resetAt"):
         desk.out.print(styled(f"Last reset at {data['resetAt']} by {data.get('resetBy', 'unknown')}."))
 
 
-async def reset(desk: Desk, operator_namespace: str, *, reason: str, yes: bool) -> None:
-    """Close it again, under the person's own name. Attempts from before no longer count towards the next trip."""
+async def reset(desk: Desk, operator_namespace: str, *, reason: str, yes: bool, scope: str | None = None) -> None:
+    """Reset the breaker of the namespace ``scope``, or of the cluster. Earlier attempts no longer count."""
     stored = await _read(desk, operator_namespace)
     data = fields.strings(stored, "data")
     desk.trying("reset the circuit breaker")
-    if data.get("state") != _TRIPPED:
-        raise desk.no("it is not tripped", "nothing has to be done")
-    desk.out.print(styled(f"Stopped {_stopped(stored)}"))
+    breaker = parse_breaker(data)
+    tripped = [*([None] if breaker.tripped else []), *list_tripped_namespaces(breaker)]
+    others = [f"{desk.program} breaker reset{f' -n {name}' if name else ''}" for name in tripped if name != scope]
+    if scope not in tripped:
+        where = f"namespace {scope}" if scope else "the cluster"
+        advice = f"another breaker is: `{others[0]}`" if others else "nothing has to be done"
+        raise desk.no(f"it is not tripped for {where}", advice)
+    desk.out.print(styled(f"Stopped {_stopped(stored, scope)}"))
     desk.confirm("Close the circuit breaker, so that plans are carried out again?", yes=yes)
     user = await desk.username()
     desk.trying("reset the circuit breaker")
@@ -50,23 +61,26 @@ async def reset(desk: Desk, operator_namespace: str, *, reason: str, yes: bool) 
         "resetBy": user,
         "resetReason": reason,
     }
+    changed = {scope_key(key, scope): value for key, value in changed.items()}
     await desk.merge(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP, {"data": changed}, FIELD_MANAGER)
     desk.out.print(styled(f"Closed by {user}."))
+    for command in others:
+        desk.tell_command("Another breaker is still tripped", command)
 
 
-def _stopped(stored: Object) -> str:
+def _stopped(stored: Object, scope: str | None = None) -> str:
     """By whom, when and why: ``by the circuit breaker at 2026-03-01 11:00:00Z: 3 of the last 5 attempts failed``.
 
     A person writes neither name nor time: the API server knows the program, and when.
     """
-    data = fields.strings(stored, "data")
+    data = {key: fields.text(stored, "data", scope_key(key, scope)) for key in ("trippedAt", "reason")}
     entries = [
         e
         for e in fields.items(stored, "metadata", "managedFields")
-        if "f:state" in fields.mapping(e, "fieldsV1", "f:data")
+        if f"f:{scope_key('state', scope)}" in fields.mapping(e, "fieldsV1", "f:data")
     ]
     last = max(entries, key=lambda entry: fields.text(entry, "time"), default={})
-    manager = fields.text(last, "manager") or (FIELD_MANAGER_EXECUTOR if "trippedAt" in data else "")
+    manager = fields.text(last, "manager") or (FIELD_MANAGER_EXECUTOR if data["trippedAt"] else "")
     by = "the circuit breaker" if manager == FIELD_MANAGER_EXECUTOR else f"a person ({manager or 'unknown program'})"
     at = fields.parse_moment(
         data.get("trippedAt", "") if manager == FIELD_MANAGER_EXECUTOR else fields.text(last, "time")

@@ -14,7 +14,8 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import check_digest, write_decision
 from incident_commander.cli.work.session import Desk
 from incident_commander.errors import ClusterError, Forbidden, Refusal
-from incident_commander.executor.breaker import BreakerRule, lately, once_undone
+from incident_commander.executor.breaker import BreakerRule, once_undone, select_attempts
+from incident_commander.guards.breaker import list_tripped_namespaces
 from incident_commander.guards.gather import attempts_of, read_breaker, read_history
 from incident_commander.guards.permission import allowing
 from incident_commander.history.reports.verdicts import measured
@@ -33,8 +34,8 @@ async def undo(desk: Desk, name: str, operator_namespace: str, *, digest: str | 
     attempt = _standing_attempt(desk, incident)
     check_digest(desk, attempt.plan_digest, digest)
     await _check_undo(desk, attempt)
-    failed = await _failed_with_it(desk, incident, operator_namespace)
-    careful = [*_broken_then(incident, attempt), *_breaker(failed)]
+    failed, scope = await _failed_with_it(desk, incident, operator_namespace)
+    careful = [*_broken_then(incident, attempt), *_breaker(failed, scope)]
     warnings = [("" if place else "Careful", said) for place, said in enumerate(careful)]
     desk.out.print(table_of([*undo_rows(attempt), *warnings]))
     desk.confirm(f"Take back attempt {attempt.id} of {incident.key}?", yes=yes)
@@ -48,7 +49,8 @@ async def undo(desk: Desk, name: str, operator_namespace: str, *, digest: str | 
         desk.tell_command("It stays so until a person allows changes again", command)
     if failed is not None and failed >= _RULE.failures - 1:
         when = "All fixes stop now;" if failed >= _RULE.failures else "Should the next one stop all fixes,"
-        desk.tell_command(f"{when} this closes the circuit breaker", f"{desk.program} breaker reset --reason ...")
+        reset = f"{desk.program} breaker reset --reason ...{f' -n {scope}' if scope else ''}"
+        desk.tell_command(f"{when} this closes the circuit breaker", reset)
 
 
 def _standing_attempt(desk: Desk, incident: Incident) -> Attempt:
@@ -101,36 +103,40 @@ def _broken_then(incident: Incident, attempt: Attempt) -> Iterator[str]:
     yield f"this brings back what was broken at the time: {what} ({found.cause}, {found.confidence}%)"
 
 
-async def _failed_with_it(desk: Desk, incident: Incident, operator_namespace: str) -> int | None:
-    """How many of the last fixes came to no good once this one is taken back; None: that may not be read.
+async def _failed_with_it(desk: Desk, incident: Incident, operator_namespace: str) -> tuple[int | None, str | None]:
+    """Return the failure count after this undo, and the namespace (None: cluster), of the breaker nearest to tripping.
 
-    0 where the circuit breaker is open already.
+    The count is 0 if the cluster's breaker is already tripped, and None if it cannot be read.
     """
-    tried = desk.tried
+    tried, namespace = desk.tried, incident.metadata.namespace
     desk.trying("read which fixes failed lately")
     try:
-        state, reset_at = await read_breaker(desk.cluster, operator_namespace)
+        state, _ = await read_breaker(desk.cluster, operator_namespace)
         history = await read_history(desk.cluster, operator_namespace)
     except ClusterError:
-        return None  # to take something back is worth more than to know this
+        return None, namespace  # to take something back is worth more than to know this
     finally:
         desk.trying(tried)
     now = desk.now()
     after = once_undone(history, attempts_of(incident)[-1], now)
-    return 0 if state.tripped else len(lately(after, now=now, reset_at=reset_at, rule=_RULE).bad)
+    stopped = list_tripped_namespaces(state)
+    scopes = [] if state.tripped else [scope for scope in (None, namespace) if scope not in stopped]
+    counts = [(len(select_attempts(after, state, scope, now=now, rule=_RULE).bad), scope) for scope in scopes]
+    return max(counts, key=lambda pair: pair[0], default=(0, None))
 
 
-def _breaker(failed: int | None) -> Iterator[str]:
+def _breaker(failed: int | None, scope: str | None) -> Iterator[str]:
     """Whether it brings the circuit breaker near, or trips it."""
+    where = f"namespace {scope}" if scope else "the cluster"
     until = "until a person closes the circuit breaker"
     within = f"within {_RULE.window.total_seconds() / 3600:.0f} h"
     if failed is None:
-        yield f"{_RULE.failures} fixes that fail or are taken back {within} stop all fixes in the cluster, {until}"
+        yield f"{_RULE.failures} fixes that fail or are taken back {within} stop all fixes in {where}, {until}"
     elif failed >= _RULE.failures:
         number = f"it is number {failed} that failed or was taken back {within}"
-        yield f"this stops all fixes in the cluster, {until}: {number}"
+        yield f"this stops all fixes in {where}, {until}: {number}"
     elif failed == _RULE.failures - 1:
         yield (
             f"this is number {failed} of {_RULE.failures} that failed or were taken back {within}: one more stops all "
-            f"fixes in the cluster, {until}"
+            f"fixes in {where}, {until}"
         )

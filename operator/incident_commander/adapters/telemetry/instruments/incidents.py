@@ -196,3 +196,9 @@ CIRCUIT_BREAKER_STATE = gauge(
     "closes it.",
     state=("Closed", "Tripped"),
 )
+NAMESPACE_BREAKERS = gauge(
+    "namespace_circuit_breakers",
+    Source.EXECUTOR,
+    "Namespaces whose own circuit breaker is tripped, read every 30 seconds.",
+    state=("Tripped",),
+)
