@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from e2e.harness.grants import Right, asked
+from incident_commander.api.names import FIELD_MANAGER_HANDOVER
 
 _MUTATING = frozenset({"create", "update", "patch", "delete", "deletecollection"})
 
@@ -25,6 +26,8 @@ class Write:
     name: str
     dry_run: bool
     status: int
+    handover: bool = False
+    """The request only returned field ownership."""
 
     @property
     def what(self) -> str:
@@ -41,8 +44,8 @@ class Cost:
     refused: tuple[Write, ...]
 
     def to_workloads(self) -> list[Write]:
-        """Stored writes to anything but the Incident and its Events."""
-        return [w for w in self.stored if not w.resource.startswith(("incidents", "events"))]
+        """Stored writes to anything but the Incident and its Events, without ownership handovers."""
+        return [w for w in self.stored if not w.handover and not w.resource.startswith(("incidents", "events"))]
 
     def counted(self) -> list[tuple[str, int]]:
         """Stored writes by who and what, the most frequent first."""
@@ -105,4 +108,5 @@ class AuditLog:
                     name=target.get("name", ""),
                     dry_run="dryRun=" in event["requestURI"],
                     status=(event.get("responseStatus") or {}).get("code", 0),
+                    handover=f"fieldManager={FIELD_MANAGER_HANDOVER}" in event["requestURI"],
                 )

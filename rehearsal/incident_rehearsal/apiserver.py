@@ -20,7 +20,7 @@ from incident_rehearsal.kindrules import (
     has_status,
     qos_class,
 )
-from incident_rehearsal.managed_fields import CONTROLLERS, resets, track
+from incident_rehearsal.managed_fields import CONTROLLERS, starting_entries, track
 from incident_rehearsal.objects import copy_json, dig, kube_time, labels_of
 from incident_rehearsal.patching import apply_patch
 from incident_rehearsal.pod_admission import admit_pod
@@ -302,8 +302,10 @@ class ApiServer:
                 new["status"] = copy_json(old["status"])
         for field in _SERVER_OWNED:
             new["metadata"].pop(field, None)
-            if field in old["metadata"] and not (field == "managedFields" and resets(proposed)):
+            if field in old["metadata"] and field != "managedFields":
                 new["metadata"][field] = old["metadata"][field]
+        if entries := starting_entries(proposed, old, subresource):
+            new["metadata"]["managedFields"] = entries
         new["metadata"]["resourceVersion"] = old["metadata"]["resourceVersion"]
         new["apiVersion"], new["kind"] = kind.api_version, kind.kind
         return new

@@ -15,6 +15,7 @@ from incident_rehearsal.apiserver import ApiServer
 from incident_rehearsal.eviction import evict
 from incident_rehearsal.faults import Call, Faults
 from incident_rehearsal.identities import admit, authorize
+from incident_rehearsal.managed_fields import changes_only_ownership
 
 _T = TypeVar("_T")
 _FASTEST_SECONDS, _SLOWEST_SECONDS = 0.002, 0.012
@@ -46,11 +47,12 @@ class Audit:
     def writes(
         self, *, user: str | None = None, resource: str | None = None, accepted: bool = True
     ) -> list[AuditEntry]:
-        """Requests that change something (dry-runs do not); by default only those that were accepted."""
+        """Requests that change content (not dry-runs or field ownership); by default only accepted ones."""
         return [
             entry
             for entry in self.entries
             if entry.call.writes
+            and not entry.call.ownership_only
             and (user is None or entry.call.user == user)
             and (resource is None or entry.call.resource == resource)
             and (not accepted or 200 <= entry.code < 400)
@@ -119,7 +121,8 @@ class RehearsedCluster:
         field_manager: str = "",
     ) -> Object:
         """See ``ports.Cluster``."""
-        call = Call(self.user, "patch", kind.resource, namespace, name, subresource, dry_run)
+        ownership_only = patch_type is PatchType.JSON and changes_only_ownership(body)
+        call = Call(self.user, "patch", kind.resource, namespace, name, subresource, dry_run, ownership_only)
         return self._carry_out(
             call,
             lambda: self._api.patch(

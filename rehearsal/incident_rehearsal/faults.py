@@ -23,6 +23,8 @@ class Call:
     name: str = ""
     subresource: str | None = None
     dry_run: bool = False
+    ownership_only: bool = False
+    """A patch that changes nothing but ``metadata.managedFields``."""
 
     @property
     def writes(self) -> bool:

@@ -7,6 +7,7 @@ and what it removes belongs to nobody. Sources: kubernetes.io "Server-Side Apply
 
 from __future__ import annotations
 
+import copy
 import json
 from collections.abc import Mapping
 from datetime import datetime
@@ -80,9 +81,36 @@ def track(
             written = _union(before["fieldsV1"], written)
         kept.append({**mine, "time": kube_time(now), "fieldsType": "FieldsV1", "fieldsV1": written})
     if kept:
-        new["metadata"]["managedFields"] = sorted(kept, key=lambda e: (e["operation"], e["time"], e["manager"]))
+        new["metadata"]["managedFields"] = sorted(kept, key=lambda e: (e["operation"], e.get("time", ""), e["manager"]))
     else:
         new["metadata"].pop("managedFields", None)
+
+
+def starting_entries(proposed: Object, old: Object, subresource: str | None) -> list[Object]:
+    """Return the entries that an update starts from: those of the request if valid, else the stored ones.
+
+    A subresource ignores the request's entries (apimachinery ``decodeLiveOrNew``).
+    """
+    stored: list[Object] = old["metadata"].get("managedFields") or []
+    if subresource:
+        return stored
+    if resets(proposed):
+        return []
+    requested: list[Object] = proposed["metadata"].get("managedFields") or []
+    if not requested or requested == stored or not all(map(_is_valid, requested)):
+        return stored
+    return [copy.deepcopy(entry) for entry in requested if entry.get("fieldsV1")]
+
+
+def changes_only_ownership(json_patch: object) -> bool:
+    """Return True if a JSON Patch writes ``metadata.managedFields`` and nothing else."""
+    operations = [op for op in json_patch if isinstance(op, dict)] if isinstance(json_patch, list) else []
+    return [op.get("path") for op in operations if op.get("op") != "test"] == ["/metadata/managedFields"]
+
+
+def _is_valid(entry: Object) -> bool:
+    known_format = entry.get("fieldsType") == "FieldsV1" and bool(entry.get("apiVersion"))
+    return known_format and entry.get("operation") in ("Apply", "Update")
 
 
 def resets(proposed: Object) -> bool:

@@ -56,7 +56,7 @@ class Person:
     def writes_since(self) -> list[int]:
         """Which of the executor's requests since then wrote to a workload: 0 was under way."""
         entries = self.system.world.audit.entries[self.mark :]
-        own = [entry for entry in entries if entry.call.user == EXECUTOR_USER]
+        own = [entry for entry in entries if entry.call.user == EXECUTOR_USER and not entry.call.ownership_only]
         return [n for n, e in enumerate(own) if e.call.writes and e.call.resource in WORKLOADS and e.code >= 200]
 
 

@@ -21,6 +21,7 @@ from incident_commander.api.incident import StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Step
 from incident_commander.evidence import fields
+from incident_commander.evidence.managed_fields import entries_by_author
 from incident_commander.ports import Object
 
 
@@ -109,7 +110,7 @@ def _entries(obj: Object) -> _Held:
             Holder(fields.text(entry, "manager"), fields.text(entry, "operation"), fields.text(entry, "time")),
             fields.mapping(entry, "fieldsV1"),
         )
-        for entry in fields.items(obj, "metadata", "managedFields")
+        for entry in entries_by_author(obj)
     ]
 
 

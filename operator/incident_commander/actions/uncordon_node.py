@@ -12,6 +12,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.health import PRESSURES
+from incident_commander.evidence.managed_fields import entries_by_author
 from incident_commander.ports import Object
 
 
@@ -54,9 +55,9 @@ class UncordonNode(Action):
 
 
 def cordoned_by_us(node: Object) -> bool:
-    """Whether the executor's field manager owns ``spec.unschedulable``."""
+    """Whether the executor wrote ``spec.unschedulable``."""
     return any(
         fields.text(entry, "manager") == FIELD_MANAGER_EXECUTOR
         and "f:unschedulable" in fields.mapping(entry, "fieldsV1", "f:spec")
-        for entry in fields.items(node, "metadata", "managedFields")
+        for entry in entries_by_author(node)
     )

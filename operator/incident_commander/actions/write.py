@@ -8,7 +8,9 @@ from typing import Any
 
 from incident_commander.actions.authorship import authorship, editors
 from incident_commander.actions.fields import decode
+from incident_commander.actions.handover import prepare_handover
 from incident_commander.actions.json_patch import (
+    JSONPatch,
     already_applied,
     already_undone,
     is_target,
@@ -22,7 +24,7 @@ from incident_commander.api.incident import StepRecord
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import ANNOTATION_MADE_BY
-from incident_commander.api.plan import Op, Operation, Step, Verb
+from incident_commander.api.plan import ActionName, Op, Operation, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
@@ -31,6 +33,7 @@ from incident_commander.ports import Object
 
 CARRIED_OUT_WITHIN = timedelta(minutes=10)
 """After an intent; then the coordinator gives the attempt up (``CoordinatorSettings.execution_seconds``)."""
+_RESTORING_ACTIONS = (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,7 +80,7 @@ def to_do(step: Step, current: Object) -> Write:
     Raises ``Refusal``: ``TargetReplaced``, ``PreImageChanged``. Raises ``ValueError`` for a step that writes nothing.
     """
     if step.verb is Verb.PATCH:
-        return Write(Verb.PATCH, address(step.target), json_patch(step, current), step.subresource)
+        return _patch_request(step, current, json_patch(step, current), restores=step.action in _RESTORING_ACTIONS)
     require_target(step, current)
     if step.verb is Verb.CREATE:
         return Write(Verb.CREATE, shows(step), _object(step.operations))
@@ -162,7 +165,13 @@ def to_undo(record: StepRecord, found: Object | None) -> Write:
         return Write(Verb.DELETE, at, uid=fields.text(found, "metadata", "uid"))
     patch = undo_patch(record, found)
     _require_ours(record, found)
-    return Write(Verb.PATCH, at, patch, record.subresource)
+    return _patch_request(record, found, patch, restores=True)
+
+
+def _patch_request(step: Step | StepRecord, current: Object, patch: JSONPatch, *, restores: bool) -> Write:
+    # A subresource ignores managedFields in the request.
+    ownership = [] if step.subresource else prepare_handover(current, restores=restores)
+    return Write(Verb.PATCH, address(step.target), [*patch, *ownership], step.subresource)
 
 
 def _require_ours(record: StepRecord, found: Object) -> None:

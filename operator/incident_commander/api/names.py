@@ -41,6 +41,8 @@ ANNOTATION_RERUN = f"{GROUP}/rerun"
 
 FIELD_MANAGER_COORDINATOR = "incident-commander-coordinator"
 FIELD_MANAGER_EXECUTOR = "incident-commander-executor"
+FIELD_MANAGER_HANDOVER = "incident-commander-handover"
+"""Identifies, in the audit log, the executor's requests that change only field ownership."""
 FIELD_MANAGER_GATEWAY = "incident-commander-gateway"
 EVENT_COMPONENT = "incident-commander"
 

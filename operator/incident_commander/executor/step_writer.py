@@ -124,7 +124,7 @@ class Carrying:
                 return {"outcome": record.refused(refusal), "reason": refusal.reason, "message": str(refusal)[:1024]}
             return {
                 **_APPLIED,
-                "message": step.summary + drift_of(cleared.target),
+                "message": (step.summary + drift_of(cleared.target) + result.warning)[:1024],
                 "result_generation": result.generation,
                 "observed_resource_version": cleared.target["metadata"].get("resourceVersion", ""),
             }

@@ -17,6 +17,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
 from incident_commander.executor import journal, record
+from incident_commander.executor.handover import hand_over
 from incident_commander.executor.write import already_written
 from incident_commander.guards.claim import held_by
 from incident_commander.ports import Clock, Cluster, Object
@@ -118,18 +119,20 @@ async def _found_out(cluster: Cluster, attempt: Attempt, now: datetime) -> Attem
 async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> None:
     """Record an undo that was asked for and made, and whose record was lost until everybody had given it up.
 
-    Nothing is written to the target: what people found there since is theirs to decide about.
+    No value of the target is changed: what people found there since is theirs to decide about.
     """
     attempt = incident.status.execution.attempts[-1]
     for index in _written(attempt):
         step = attempt.steps[index]
         try:
-            told = _undone(step, await look(cluster, shows(step)))
+            found = await look(cluster, shows(step))
+            told = _undone(step, found)
         except Refusal:
             return
         if told is None:
             return
         reason, message = told
+        message += await hand_over(cluster, step, found)
         attempt = record.with_step(
             attempt, index, outcome=StepOutcome.UNDONE, reason=reason, message=message[:1024], finished_at=clock.now()
         )
@@ -180,7 +183,8 @@ async def _undo_step(cluster: Cluster, step: StepRecord, before_us: bool) -> tup
         for _ in range(UNDO_TRIES):
             found = await look(cluster, at)
             if (told := _undone(step, found, before_us)) is not None:
-                return StepOutcome.UNDONE, *told
+                reason, message = told
+                return StepOutcome.UNDONE, reason, message + await hand_over(cluster, step, found)
             try:
                 await send(cluster, to_undo(step, found), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
             except (Conflict, NotFound, AlreadyExists):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from incident_commander.actions.send import look, send
 from incident_commander.actions.write import is_done, is_ours, shows, to_do
@@ -11,6 +11,7 @@ from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.api.plan import Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import AlreadyExists, DisruptionRefused, Refusal
+from incident_commander.executor.handover import hand_over
 from incident_commander.ports import Cluster, Object
 
 
@@ -20,6 +21,8 @@ class Written:
 
     generation: int | None = None
     resource_version: str = ""
+    warning: str = ""
+    """Set if field ownership could not be returned."""
 
 
 async def write(cluster: Cluster, step: Step, current: Object, *, dry_run: bool) -> Written:
@@ -34,7 +37,7 @@ async def write(cluster: Cluster, step: Step, current: Object, *, dry_run: bool)
         raise Refusal("DisruptionBudgetSpent", f"{step.target} may not be evicted now: {error}") from error
     except AlreadyExists as error:
         raise Refusal("NameTaken", f"{shows(step)} exists already and is not of this plan: {error}") from error
-    return _written(result)
+    return replace(_written(result), warning="" if dry_run else await hand_over(cluster, step, result))
 
 
 async def already_written(
@@ -48,7 +51,14 @@ async def already_written(
     found = await look(cluster, shows(step))
     if is_ours(step, found):
         generation = _written(found or {}).generation if is_done(step, found) else None
-        return {"outcome": StepOutcome.APPLIED, "reason": "Applied", "result_generation": generation}
+        summary = step.summary if isinstance(step, Step) else step.message
+        message = summary + await hand_over(cluster, step, found)
+        return {
+            "outcome": StepOutcome.APPLIED,
+            "reason": "Applied",
+            "message": message[:1024],
+            "result_generation": generation,
+        }
     if step.verb in (Verb.PATCH, Verb.CREATE) or not is_done(step, found):
         return None
     if resumed:

@@ -86,6 +86,30 @@ async def test_labels_of_a_pod_are_held_too_though_they_raise_no_generation(side
     assert held(changed, "one") == {"f:metadata": {"f:labels": {".": {}, "f:app": {}}}}
 
 
+async def test_a_client_can_set_entries_and_unknown_fields_survive_later_updates(side: Side) -> None:
+    await side.deploy()
+    before = await side.json("web", replace(MEMORY, "256Mi"), field_manager="one")
+    (entry,) = [e for e in before["metadata"]["managedFields"] if e["manager"] == "one"]
+    marker = {"f:example.io/marker": of_container(LIMIT)}
+    entries = [
+        {**entry, "fieldsV1": marker},
+        {**entry, "manager": "heir"},
+        {**entry, "manager": "empty", "fieldsV1": {}},
+    ]
+    changed = await side.json("web", replace("/metadata/managedFields", entries), field_manager="sender")
+    assert [held(changed, name) for name in ("heir", "empty", "sender")] == [of_container(LIMIT), None, None]
+
+    changed = await side.json("web", replace(MEMORY, "512Mi"), field_manager="other")
+    assert (held(changed, "one"), held(changed, "heir")) == (marker, None)
+
+
+async def test_invalid_entries_in_a_request_are_ignored(side: Side) -> None:
+    await side.deploy()
+    await side.json("web", replace(MEMORY, "256Mi"), field_manager="one")
+    changed = await side.json("web", replace("/metadata/managedFields", [{"manager": "x"}]), field_manager="other")
+    assert held(changed, "one") == of_container(LIMIT)
+
+
 async def test_anyone_may_empty_the_list_and_then_nobody_holds_anything(side: Side) -> None:
     await side.deploy()
     await side.json("web", replace(MEMORY, "256Mi"), field_manager="one")

@@ -1,0 +1,60 @@
+"""Send the request that returns field ownership after a write or an undo."""
+
+from __future__ import annotations
+
+import structlog
+
+from incident_commander.actions.handover import executor_paths, handover_patch
+from incident_commander.actions.json_patch import is_target
+from incident_commander.actions.send import look, send
+from incident_commander.actions.write import Write, shows
+from incident_commander.api.incident import StepRecord
+from incident_commander.api.names import ANNOTATION_MADE_BY, FIELD_MANAGER_HANDOVER
+from incident_commander.api.plan import Step, Verb
+from incident_commander.errors import ClusterError, Conflict, Forbidden, Invalid, NotFound
+from incident_commander.evidence import fields
+from incident_commander.evidence.owners import controller
+from incident_commander.ports import Cluster, Object
+
+_log = structlog.get_logger(__name__)
+
+MAX_HANDOVER_TRIES = 10
+
+
+async def hand_over(cluster: Cluster, step: Step | StepRecord, current: Object | None) -> str:
+    """Release the executor's fields of a step's target. Safe to repeat.
+
+    Returns a warning to append to the step's message if the API server rejects the request: the write itself remains
+    valid. Raises ``ClusterError`` on a transient failure, so that the step is resumed.
+    """
+    problem = "the object kept changing"
+    for _ in range(MAX_HANDOVER_TRIES):
+        if current is None or (request := _build_request(step, current)) is None:
+            return ""
+        try:
+            await send(cluster, request, dry_run=False, field_manager=FIELD_MANAGER_HANDOVER)
+        except (Conflict, NotFound):
+            current = await look(cluster, request.at)
+            continue
+        except ClusterError as error:
+            if not executor_paths(current):
+                return ""  # The write only removed fields, so nothing can conflict.
+            if not isinstance(error, Forbidden | Invalid):
+                raise
+            problem = error.reason
+            break
+        return ""
+    _log.warning("field ownership was not returned", target=str(step.target), problem=problem)
+    return f" (field ownership was not returned: {problem}; the next server-side apply may need --force-conflicts)"
+
+
+def _build_request(step: Step | StepRecord, current: Object) -> Write | None:
+    patched = step.verb is Verb.PATCH and not step.subresource and is_target(step, current)
+    recreated = (
+        step.verb is Verb.DELETE
+        and not is_target(step, current)
+        and ANNOTATION_MADE_BY in fields.mapping(current, "metadata", "annotations")
+        and controller(current) is None
+    )
+    patch = handover_patch(current, recreated=recreated) if patched or recreated else []
+    return Write(Verb.PATCH, shows(step), patch) if patch else None
