@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from datetime import UTC, datetime
 from typing import Annotated
 
 from pydantic import Field, ValidationError
@@ -12,6 +13,8 @@ MOST_NAMES = 5
 """Alerts of a pattern, and objects around it."""
 MOST_TRIALS = 3
 MOST_LINKS = 3
+UNDATED = datetime(1970, 1, 1, tzinfo=UTC)
+"""``began`` of a search hit whose date is unknown. It sorts before every Incident."""
 
 
 OTHER_CLUSTERS = "other clusters"

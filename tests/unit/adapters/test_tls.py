@@ -64,13 +64,13 @@ def authority(folder: Path, name: str) -> tuple[Path, Path]:
 
 
 @asynccontextmanager
-async def serving(certificate: Path | None = None) -> AsyncIterator[tuple[str, list[str]]]:
+async def serving(certificate: Path | None = None, body: bytes = b"{}") -> AsyncIterator[tuple[str, list[str]]]:
     """An address, and the URLs that were asked for there."""
     heard: list[str] = []
 
     async def answer(request: web.Request) -> web.Response:
         heard.append(str(request.url))
-        return web.Response(body=b"{}")
+        return web.Response(body=body)
 
     app = web.Application()
     app.router.add_route("*", "/{path:.*}", answer)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+from collections import defaultdict
 from collections.abc import Callable, Collection, Iterator, Sequence
 from datetime import UTC, datetime
 from functools import partial
@@ -38,48 +39,93 @@ class AgentCoreMemory:
         """See ``ports.PatternStore``."""
         wanted = {"searchQuery": text[:_LONGEST], "topK": min(most, _MOST)}
         answer = await self._ask("retrieve_memory_records", namespacePath=_PLACE, searchCriteria=wanted)
-        found = ((pattern_in(one["content"]["text"]), one.get("score", 0.0)) for one in answer["memoryRecordSummaries"])
+        records = _newest(answer["memoryRecordSummaries"])
+        found = ((pattern_in(one["content"]["text"]), one.get("score", 0.0)) for one in records)
         return [Similar(one, score, ()) for one, score in found if one is not None and score >= least(self._options)]
 
     async def listed(self) -> Sequence[Pattern]:
         """See ``ports.PatternStore``."""
-        ask = partial(self._ask, "list_memory_records", namespacePath=_PLACE, maxResults=_MOST)
-        texts = [one["content"]["text"] for one in await aws.all_pages(ask, "memoryRecordSummaries")]
+        texts = [record["content"]["text"] for record in _newest(await self._list_records())]
         return [*filter(None, map(pattern_in, texts))]
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """See ``ports.PatternStore``."""
-        await self.forget([one.uid for one in patterns])
-        for some in _some(patterns):
-            records = [
-                {
-                    "requestIdentifier": _name(one.uid),
-                    "namespaces": [f"{_PLACE}/{_name(one.uid)}"],
-                    "content": {"text": one.stored()},
-                    "timestamp": self._now(),
-                }
-                for one in some
-            ]
-            answer = await self._ask("batch_create_memory_records", records=records)
-            if refused := answer["failedRecords"]:
-                raise StoreError(f"{len(refused)} of {len(some)} were not kept: {refused[0].get('errorMessage', '')}")
+        """See ``ports.PatternStore``. A record is deleted only after its replacement has been written."""
+        previous, written = await self._list_ids(), 0
+        unique = list({pattern.uid: pattern for pattern in patterns}.values())
+        try:
+            for batch in _some(unique):
+                await self._create(batch)
+                written += len(batch)
+                await self._delete([record for pattern in batch for record in previous[_namespace(pattern.uid)]])
+        except StoreError as error:
+            progress = f"{written} of {len(unique)} records are confirmed written and none was lost"
+            raise StoreError(f"{error}; {progress}: repeat the import") from error
 
     async def forget(self, uids: Collection[str]) -> None:
         """See ``ports.PatternStore``."""
-        for uid in uids:
-            listed = await self._ask("list_memory_records", namespace=f"{_PLACE}/{_name(uid)}")
-            if records := [{"memoryRecordId": one["memoryRecordId"]} for one in listed["memoryRecordSummaries"]]:
-                answer = await self._ask("batch_delete_memory_records", records=records)
-                if answer["failedRecords"]:
-                    raise StoreError(f"{uid} was not deleted: {answer['failedRecords'][0].get('errorMessage', '')}")
+        if uids:
+            ids = await self._list_ids()
+            await self._delete([record for uid in uids for record in ids.pop(_namespace(uid), [])])
+
+    async def _list_records(self) -> list[dict[str, Any]]:
+        ask = partial(self._ask, "list_memory_records", namespacePath=_PLACE, maxResults=_MOST)
+        return await aws.all_pages(ask, "memoryRecordSummaries")
+
+    async def _list_ids(self) -> defaultdict[str, list[str]]:
+        """Return the IDs of all records by namespace."""
+        ids: defaultdict[str, list[str]] = defaultdict(list)
+        for record in await self._list_records():
+            for namespace in record["namespaces"]:
+                ids[namespace].append(record["memoryRecordId"])
+        return ids
+
+    async def _create(self, patterns: Sequence[Pattern]) -> None:
+        records = [
+            {
+                "requestIdentifier": _name(pattern.uid),
+                "namespaces": [_namespace(pattern.uid)],
+                "content": {"text": pattern.stored()},
+                "timestamp": self._now(),
+            }
+            for pattern in patterns
+        ]
+        response = await self._ask("batch_create_memory_records", records=records)
+        if failed := response["failedRecords"]:
+            raise StoreError(f"{len(failed)} of {len(records)} were not kept: {failed[0].get('errorMessage', '')}")
+
+    async def _delete(self, ids: Sequence[str]) -> None:
+        for start in range(0, len(ids), _AT_ONCE):
+            records = [{"memoryRecordId": record} for record in ids[start : start + _AT_ONCE]]
+            response = await self._ask("batch_delete_memory_records", records=records)
+            if failed := response["failedRecords"]:
+                raise StoreError(f"{len(failed)} records were not deleted: {failed[0].get('errorMessage', '')}")
 
     async def _ask(self, operation: str, **arguments: Any) -> dict[str, Any]:
         options = self._options
         told = {"memoryId": options["memory"], **arguments}
         try:
-            return await aws.request(options, "bedrock-agentcore", options["region"], operation, told, seconds=_SECONDS)
+            return await aws.request(
+                options,
+                "bedrock-agentcore",
+                options["region"],
+                operation,
+                told,
+                seconds=_SECONDS,
+                attempts=aws.STORE_ATTEMPTS,
+            )
         except aws.ServiceError as error:
             raise StoreError(str(error)) from error
+
+
+def _newest(records: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Drop superseded records, which an interrupted import leaves behind."""
+    by_age = sorted(records, key=lambda record: record["createdAt"])
+    newest = {tuple(record["namespaces"]): record for record in by_age}
+    return [record for record in records if newest[tuple(record["namespaces"])] is record]
+
+
+def _namespace(uid: str) -> str:
+    return f"{_PLACE}/{_name(uid)}"
 
 
 def _name(uid: str) -> str:

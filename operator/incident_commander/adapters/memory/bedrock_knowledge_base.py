@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 import hashlib
+import json
+import re
 from collections.abc import Collection, Mapping, Sequence
 from pathlib import PurePosixPath
 from typing import Any
+from urllib.parse import quote, unquote
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.memory.imports import post_mortem
-from incident_commander.adapters.memory.imports.entry import Unusable, link
+from incident_commander.adapters.memory.imports.entry import Unusable, link, time_in
 from incident_commander.adapters.memory.relevance import SETTINGS, least
 from incident_commander.adapters.options import required
-from incident_commander.api.pattern import MOST_LINKS, Pattern
+from incident_commander.api.pattern import MOST_LINKS, UNDATED, Pattern
 from incident_commander.errors import StoreError
 from incident_commander.ports import Driver, Options, Similar
 
@@ -25,6 +28,10 @@ _SETTINGS = {
 _SECONDS = 10.0
 _LONGEST, _MOST = 20_000, 100
 """Characters of a question, and results, that the service takes."""
+_VECTOR, _MANAGED = "vectorSearchConfiguration", "managedSearchConfiguration"
+_DATE_KEY = re.compile(r"_?(incident[ _]?)?(date|started|began|created)(_?at)?", re.IGNORECASE)
+_DATE_LINE = re.compile(rf"^[-*| ]*{_DATE_KEY.pattern}[*_ ]*[:|](?P<value>.+)", re.IGNORECASE | re.MULTILINE)
+_TITLE_LINE = re.compile(r"^(?:# |title:)(.+)", re.MULTILINE)
 
 
 class KnowledgeBase:
@@ -32,23 +39,38 @@ class KnowledgeBase:
 
     def __init__(self, options: Options) -> None:
         self._options = options
+        self._search = _VECTOR
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
-        """See ``ports.PatternStore``. Pages without a date are left out."""
-        options = self._options
+        """See ``ports.PatternStore``."""
+        options, hits = self._options, await self._retrieve(text, most)
+        found = ((_pattern(hit), float(hit.get("score", 0))) for hit in hits)
+        return [Similar(one, score, ()) for one, score in found if one is not None and score >= least(options)]
+
+    async def _retrieve(self, text: str, limit: int) -> list[dict[str, Any]]:
+        """Return matching chunks. A managed knowledge base is recognised by its rejection of vector search."""
+        options, search = self._options, self._search
         arguments = {
             "knowledgeBaseId": options["knowledgeBase"],
             "retrievalQuery": {"text": text[:_LONGEST]},
-            "retrievalConfiguration": {"vectorSearchConfiguration": {"numberOfResults": min(most, _MOST)}},
+            "retrievalConfiguration": {search: {"numberOfResults": min(limit, _MOST)}},
         }
         try:
-            answer = await aws.request(
-                options, "bedrock-agent-runtime", options["region"], "retrieve", arguments, seconds=_SECONDS
+            response = await aws.request(
+                options,
+                "bedrock-agent-runtime",
+                options["region"],
+                "retrieve",
+                arguments,
+                seconds=_SECONDS,
+                attempts=aws.STORE_ATTEMPTS,
             )
         except aws.ServiceError as error:
+            if search == _VECTOR and error.code == "ValidationException" and "managed" in str(error).lower():
+                self._search = _MANAGED
+                return await self._retrieve(text, limit)
             raise StoreError(str(error)) from error
-        found = ((_pattern(one), float(one.get("score", 0))) for one in answer["retrievalResults"])
-        return [Similar(one, score, ()) for one, score in found if one is not None and score >= least(options)]
+        return list(response["retrievalResults"])
 
     async def listed(self) -> Sequence[Pattern]:
         """Raises ``StoreError``."""
@@ -67,15 +89,45 @@ def _pattern(found: Mapping[str, Any]) -> Pattern | None:
     """What a part of a page says. Each kind of source has the address under a name of its own."""
     places = [one for one in found.get("location", {}).values() if isinstance(one, Mapping)]
     address = next((str(place[name]) for place in places for name in ("url", "uri") if name in place), "")
-    beside = " ".join(map(str, (found.get("metadata") or {}).values()))
-    name = PurePosixPath(address).name or "page"
+    text = found["content"].get("text", "")
+    if not text.strip():
+        return None
+    name = unquote(PurePosixPath(address).name) or "page"
+    header = _build_header(name, text, found.get("metadata") or {})
     try:
-        page = post_mortem.pattern(name, found["content"].get("text", ""), beside)
+        page = post_mortem.pattern(name, header + text)
     except Unusable:
         return None
-    uid = f"knowledge-base-{hashlib.sha256(address.encode()).hexdigest()[:16]}"
-    links = list(dict.fromkeys([*link(address), *page.links]))[:MOST_LINKS]
+    source = address or found.get("documentId") or text
+    uid = f"knowledge-base-{hashlib.sha256(source.encode()).hexdigest()[:16]}"
+    links = list(dict.fromkeys([*link(_browser_url(address)), *page.links]))[:MOST_LINKS]
     return page.model_copy(update={"uid": uid, "links": links, "source": "knowledge base"})
+
+
+def _build_header(name: str, chunk: str, metadata: Mapping[str, Any]) -> str:
+    """Return front matter and a title for the chunk's document.
+
+    A chunk from the middle has a section's heading and unrelated dates, such as deadlines. Its text is therefore used
+    only if it has a date label before the first section.
+    """
+    head = re.split(r"^##", chunk, maxsplit=1, flags=re.MULTILINE)[0]
+    label = _DATE_LINE.search(head)
+    heading = _TITLE_LINE.search(head) if label else None
+    titles = [str(value) for key, value in metadata.items() if key.lower().endswith("title") and value]
+    title = heading[1].strip(" \r\"'") if heading else next(iter(titles), PurePosixPath(name).stem)
+    dates = [value for key, value in metadata.items() if _DATE_KEY.fullmatch(key)]
+    began = time_in([label["value"] if label else "", name, title, *dates]) or UNDATED
+    title = " ".join(title.split())
+    front = json.dumps({"title": title, "date": began.isoformat()}, ensure_ascii=False)
+    return f"---\n{front}\n---\n" + ("" if heading else f"# {title}\n\n")
+
+
+def _browser_url(address: str) -> str:
+    """Map an S3 URI to the object's page in the AWS console."""
+    if not address.startswith("s3://"):
+        return address
+    bucket, _, key = address.removeprefix("s3://").partition("/")
+    return f"https://s3.console.aws.amazon.com/s3/object/{bucket}?prefix={quote(key)}"
 
 
 def _check(options: Options) -> None:

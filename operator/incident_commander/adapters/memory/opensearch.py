@@ -15,6 +15,7 @@ from incident_commander.adapters.http_body import body_of
 from incident_commander.adapters.memory.relevance import BM25_SETTINGS, least_bm25, share
 from incident_commander.adapters.options import address, required, secret
 from incident_commander.adapters.proxy import environment_proxy
+from incident_commander.adapters.tls import ClientTls
 from incident_commander.api.pattern import Pattern, pattern_in
 from incident_commander.errors import ConfigurationError, StoreError
 from incident_commander.evidence import fields
@@ -26,6 +27,7 @@ _SETTINGS = {
     "index": "name of the index: incidents if it is not set",
     "user": "who logs in, with passwordFile",
     "passwordFile": "a file that holds the password; read for each request",
+    "caFile": "the CA (PEM) of the server's certificate, if it is not a public one",
     **BM25_SETTINGS,
 }
 _PATIENCE = aiohttp.ClientTimeout(total=20)
@@ -104,12 +106,13 @@ class OpenSearch:
                     data=body.encode(),
                     headers=headers,
                     proxy=environment_proxy(url),
+                    ssl=_load_ca(options) or True,
                     allow_redirects=False,
                 ) as answer,
             ):
-                if answer.status == 404 and missing is not None:
-                    return missing  # nothing was written yet
                 content = await body_of(answer, _LARGEST_ANSWER)
+                if answer.status == 404 and missing is not None and b"index_not_found_exception" in content:
+                    return missing  # nothing was written yet
                 if answer.status != 200:
                     raise StoreError(f"OpenSearch answered {answer.status}: {content[:300].decode(errors='replace')}")
                 found: dict[str, Any] = json.loads(content)
@@ -118,7 +121,15 @@ class OpenSearch:
             raise StoreError(f"OpenSearch at {url.host}: {str(error) or type(error).__name__}") from error
 
 
+def _load_ca(options: Options) -> ClientTls | None:
+    try:
+        return ClientTls(options["caFile"]) if "caFile" in options else None
+    except OSError as error:
+        raise ConfigurationError(f"caFile: {options['caFile']} cannot be used: {error}") from error
+
+
 def _check(options: Options) -> None:
+    _load_ca(options)
     address(required(options, "url"))
     least_bm25(options)
     if "user" in options:

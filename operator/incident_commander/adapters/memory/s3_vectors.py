@@ -1,7 +1,8 @@
 """Amazon S3 Vectors, searched by words (BM25): an index in ``ENHANCED`` mode with one dimension.
 
 Vectors of models found no more than words do (docs/figures.md), so each has the same number. The index needs ``text``
-as a searchable metadata key, and ``pattern`` as one that is not filterable.
+as a searchable metadata key, and both ``text`` and ``pattern`` as non-filterable keys: filterable metadata is
+limited to 2 KB.
 """
 
 from __future__ import annotations
@@ -85,9 +86,12 @@ class VectorIndex:
         options = self._options
         told = {"vectorBucketName": options["bucket"], "indexName": options["index"], **arguments}
         try:
-            return await aws.request(options, "s3vectors", options["region"], operation, told, seconds=_SECONDS)
+            return await aws.request(
+                options, "s3vectors", options["region"], operation, told, seconds=_SECONDS, attempts=aws.STORE_ATTEMPTS
+            )
         except aws.ServiceError as error:
-            raise StoreError(str(error)) from error
+            hint = "; create the index with text and pattern in nonFilterableMetadataKeys"
+            raise StoreError(f"{error}{hint if 'filterable metadata' in str(error).lower() else ''}") from error
 
 
 def _check(options: Options) -> None:

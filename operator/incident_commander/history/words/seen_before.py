@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 
-from incident_commander.api.pattern import Pattern, Trial
+from incident_commander.api.pattern import UNDATED, Pattern, Trial
 from incident_commander.history.words.plans import Row
 from incident_commander.history.words.text import moment
 from incident_commander.ports import Similar
@@ -30,6 +30,8 @@ def seen_before(found: Sequence[Similar]) -> Iterator[Row]:
 
 def begun(past: Pattern) -> str:
     """The day alone where people wrote no more."""
+    if past.began == UNDATED:
+        return "(undated)"
     at = moment(past.began)
     return at.removesuffix(" 00:00:00Z") if past.source else at
 

@@ -84,19 +84,23 @@ class AgentCore(Remembering):
                 "failedRecords": [],
             }
         if operation == "ListMemoryRecords" and "namespacePath" in asked:
-            below = [text for place, text in self.records.values() if place.startswith(asked["namespacePath"])]
-            return paged([self._summary(text, 0.0) for text in below], "memoryRecordSummaries", asked)
-        if operation == "ListMemoryRecords":
-            found = [(text, 0.0) for place, text in self.records.values() if place == asked["namespace"]]
-        else:
-            below = [text for place, text in self.records.values() if place.startswith(asked["namespacePath"])]
-            found = scored(asked["searchCriteria"]["searchQuery"], below)[: asked["searchCriteria"]["topK"]]
-        return {"memoryRecordSummaries": [self._summary(text, score) for text, score in found]}
+            return paged(self._summaries(asked["namespacePath"]), "memoryRecordSummaries", asked)
+        by_text = {one["content"]["text"]: one for one in self._summaries(asked["namespacePath"])}
+        found = scored(asked["searchCriteria"]["searchQuery"], [*by_text])[: asked["searchCriteria"]["topK"]]
+        return {"memoryRecordSummaries": [by_text[text] | {"score": score} for text, score in found]}
 
-    def _summary(self, text: str, score: float) -> dict[str, Any]:
-        name, place = next((name, place) for name, (place, there) in self.records.items() if there == text)
-        told = {"memoryRecordId": name, "memoryStrategyId": "none", "namespaces": [place], "createdAt": 1}
-        return {**told, "content": {"text": text}, "score": score}
+    def _summaries(self, path: str) -> list[dict[str, Any]]:
+        return [
+            {
+                "memoryRecordId": name,
+                "memoryStrategyId": "none",
+                "namespaces": [namespace],
+                "createdAt": index,
+                "content": {"text": text},
+            }
+            for index, (name, (namespace, text)) in enumerate(self.records.items())
+            if namespace.startswith(path)
+        ]
 
 
 class S3Vectors(Remembering):
