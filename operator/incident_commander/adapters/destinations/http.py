@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Iterable, Mapping
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from email.utils import parsedate_to_datetime
@@ -18,6 +18,7 @@ from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Notice, Options
 
 TIMEOUT_SECONDS = 10
+MAX_RECEIPT_BYTES = 16_384
 _LARGEST_ANSWER = 300
 """Bytes of a refusal that are logged."""
 _PASSING = (408, 429)
@@ -32,6 +33,8 @@ class Request:
     body: bytes
     headers: Mapping[str, str] = field(default_factory=dict)
     proxy: str | None = None
+    confirm: Callable[[Request, bytes], Awaitable[None]] | None = None
+    """For asynchronous APIs: takes the request and the body of its 202 response, and may raise ``NotDelivered``."""
 
 
 def api_call(address: URL, body: Mapping[str, Any], **headers: str) -> Request:
@@ -59,11 +62,14 @@ class Poster:
         except ConfigurationError as error:  # a Secret that is being rotated may be right for the next try
             raise NotDelivered(str(error)) from error
         for request in requests:
-            await _post(request)
+            receipt = await _post(request)
+            if request.confirm is not None and receipt:
+                await request.confirm(request, receipt)
         return notice.uid
 
 
-async def _post(request: Request) -> None:
+async def _post(request: Request) -> bytes:
+    """Send the request, and return the response body if delivery has yet to be confirmed."""
     host = request.address.host
     patience = aiohttp.ClientTimeout(total=TIMEOUT_SECONDS)
     try:
@@ -75,7 +81,7 @@ async def _post(request: Request) -> None:
             ) as answer,
         ):
             if 200 <= answer.status < 300:
-                return
+                return await body_of(answer, MAX_RECEIPT_BYTES) if request.confirm and answer.status == 202 else b""
             said = (await body_of(answer, _LARGEST_ANSWER)).decode(errors="replace")
             raise NotDelivered(
                 f"{host} answered {answer.status}: {said}",

@@ -101,6 +101,8 @@ class Opsgenie(HttpProduct):
         super().__init__()
         self.alerts: dict[str, list[str]] = {}
         """What was done with each alert, by its alias."""
+        self.statuses: list[web.Response] = []
+        """Responses to the next status requests; after these it reports success."""
 
     def options(self, folder: Path, key: str) -> dict[str, str]:
         return {"url": f"{self.url}/base", "apiKeyFile": file(folder, key)}
@@ -108,6 +110,8 @@ class Opsgenie(HttpProduct):
     def answer(self, request: web.Request, body: bytes) -> web.Response:
         if request.headers["Authorization"] != f"GenieKey {self.key}":
             return web.json_response({"message": "Could not authenticate", "took": 0.1}, status=401)
+        if (request.method, request.path) == ("GET", "/base/v2/alerts/requests/r-1"):
+            return self.statuses.pop(0) if self.statuses else web.json_response({"data": {"isSuccess": True}})
         if request.path == "/base/v2/alerts":
             alert = NewAlert.model_validate_json(body)
             story = self.alerts.setdefault(alert.alias, [])
