@@ -22,6 +22,10 @@ class Press:
     name: str
     plan_digest: str = ""
     """Of the plan that the message was about."""
+    uid: str = ""
+    """The Incident's UID; empty for buttons sent by earlier releases."""
+    cluster: str = ""
+    """The cluster labels of the installation that sent the message, for display only."""
 
 
 Answer = Callable[[Press], Awaitable[str]]

@@ -97,7 +97,9 @@ def presses(payload: Mapping[str, Any]) -> Iterator[Press]:
         namespace, _, rest = fields.text(action, "value").partition("/")
         name, slash, digest = rest.partition("/")
         if decision is not None and namespace and name and slash:
-            yield Press("slack", f"{team}/{user}", called, decision, namespace, name, digest)
+            kind, _, origin = fields.text(action, "block_id").partition(":")
+            uid, _, cluster = origin.partition(":") if kind == "incident" else ("", "", "")
+            yield Press("slack", f"{team}/{user}", called, decision, namespace, name, digest, uid, cluster)
 
 
 async def _lost(client: SocketModeClient) -> None:

@@ -71,9 +71,11 @@ class Decisions:
         for _ in range(TRIES):
             try:
                 stored = await self._cluster.get(kinds.INCIDENT, press.namespace, press.name)
-                incident = Incident.model_validate(stored)
+                incident: Incident | None = Incident.model_validate(stored)
             except (NotFound, ValidationError):
-                return "There is no such Incident any more." if user is not None else _UNKNOWN.format(press.person)
+                incident = None
+            if incident is None or press.uid not in ("", incident.metadata.uid):
+                return _explain_missing(press) if user is not None else _UNKNOWN.format(press.person)
             if user is None:
                 await self._tell_of(incident, press, f"{press.person} is in no table of people")
                 return _UNKNOWN.format(press.person)
@@ -119,6 +121,16 @@ class Decisions:
             return
         except ClusterError as error:
             _log.warning("An Event could not be posted", problem=str(error), told=message)
+
+
+def _explain_missing(press: Press) -> str:
+    if not press.uid:
+        return "There is no such Incident any more."
+    origin = f" (from {press.cluster})" if press.cluster else ""
+    return (
+        f"Nothing was decided: this Incident{origin} was deleted, or the press reached another cluster that shares "
+        "this Slack app. Press again or use `kubectl incident`. Each cluster needs its own app."
+    )
 
 
 _OUR_OWN_FAULT = "cannot impersonate"

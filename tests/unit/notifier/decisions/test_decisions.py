@@ -110,3 +110,15 @@ async def test_without_a_table_that_can_be_used_nobody_decides() -> None:
     desk.decisions._people = broken
     assert "cannot be used" in await desk.decisions.answer(CLAIM)
     assert desk.claim is None
+
+
+@pytest.mark.parametrize("name", ["web", "only-in-west"])
+async def test_press_for_another_cluster_changes_nothing(name: str) -> None:
+    desk = Desk()
+    response = await desk.decisions.answer(replace(CLAIM, name=name, uid="other", cluster="cluster=west"))
+    assert "cluster=west" in response
+    assert desk.writers() == []
+    await desk.decisions.answer(
+        replace(CLAIM, uid=desk.world.api.get(kinds.INCIDENT, "shop", "web")["metadata"]["uid"])
+    )
+    assert desk.claim["by"] == "ann@example.com"
