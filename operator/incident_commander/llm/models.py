@@ -20,6 +20,7 @@ from incident_commander.llm.record import written
 from incident_commander.llm.screening import Screening
 from incident_commander.llm.task import Answer, Task
 from incident_commander.ports import Guardrail, LanguageModel, Reply, Telemetry, Uncounted
+from incident_commander.ports.language_model import ReasoningModel
 
 MOST_ASKED = 4
 """Models that one question may go to. Each may take its time, and a process whose work takes minutes is restarted."""
@@ -86,6 +87,7 @@ class Models:
     ) -> Answered[Answer]:
         """Ask one after the other, for an Incident there. Raises ``NobodyAnswered`` and ``ClusterError``."""
         vain, began, screening = list[Unanswered](), self._ledger.now(), Screening(self._guardrail, task, evidence)
+        incomplete = 0
         for name in self._health.ordered(self._route(task), began, task.seconds)[:MOST_ASKED]:
             if self._ledger.now() - began > _LAST_BEGUN:
                 break
@@ -95,7 +97,8 @@ class Models:
                 try:
                     answer = task.read(tried.reply.text)
                 except ValidationError:
-                    trouble = "the answer is not of the shape that was asked for"
+                    incomplete += bool(tried.reply.incomplete)
+                    trouble = tried.reply.incomplete or "the answer is not of the shape that was asked for"
                     tried = replace(tried, result=Result.MISSHAPEN, trouble=trouble)
             self._note(task.name, name, tried)
             if answer is not None and tried.reply is not None:
@@ -103,7 +106,7 @@ class Models:
             vain.append(self._unanswered(task.prompt, name, tried))
             if tried.held_back:
                 break
-        raise NobodyAnswered(vain, final=screening.final)
+        raise NobodyAnswered(vain, final=screening.final or 0 < incomplete == len(vain))
 
     def knows(self, task: Task[Any]) -> bool:
         """Whether there is one to ask."""
@@ -122,7 +125,8 @@ class Models:
         return able if task.name == _HARDEST else sorted(able, key=lambda name: self._models[name].price.of(*_USUAL))
 
     async def _try(self, model: LanguageModel, screening: Screening, *, critical: bool, namespace: str) -> _Try:
-        most = screening.question.input_tokens, screening.question.max_tokens
+        reasoning = model.reasoning_tokens if isinstance(model, ReasoningModel) else 0
+        most = screening.question.input_tokens, screening.question.max_tokens + reasoning
         estimate = Amount(model.price.of(*most), sum(most))
         try:
             aside = await self._ledger.set_aside(estimate, critical=critical, namespace=namespace)

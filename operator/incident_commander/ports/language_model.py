@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import date
 from decimal import Decimal
-from typing import Any, Protocol
+from typing import Any, Protocol, runtime_checkable
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +61,8 @@ class Reply:
     seconds: float
     sources: tuple[str, ...] = ()
     """Titles or addresses of documents that a product names for its answer."""
+    incomplete: str = ""
+    """The reason if the response was cut off or refused."""
 
 
 class LanguageModel(Protocol):
@@ -88,6 +90,13 @@ class LanguageModel(Protocol):
     async def ask(self, question: Question) -> Reply:
         """One question, one try, within the question's seconds. Raises ``NotAnswered``."""
         ...
+
+
+@runtime_checkable
+class ReasoningModel(Protocol):
+    """A model that may spend ``reasoning_tokens`` in addition to a question's ``max_tokens``."""
+
+    reasoning_tokens: int
 
 
 class Guardrail(Protocol):

@@ -7,17 +7,34 @@ from typing import Any
 
 from incident_commander.adapters import aws
 from incident_commander.adapters.llm.asking_aws import answered, region
-from incident_commander.adapters.llm.bedrock_catalogue import price_of
+from incident_commander.adapters.llm.bedrock_catalogue import default_reasoning_tokens, price_of
 from incident_commander.adapters.llm.price import SETTINGS, price
-from incident_commander.adapters.llm.priced import PATIENCE, PricedModel, Said
+from incident_commander.adapters.llm.priced import (
+    CUT_OFF,
+    PATIENCE,
+    REASONING,
+    REFUSED,
+    PricedModel,
+    Said,
+    parse_reasoning_tokens,
+)
 from incident_commander.adapters.options import chosen, required
 from incident_commander.ports import Driver, Options, Question
 
 _OUTPUTS = ("schema", "tool")
+_EFFORTS = ("low", "medium", "high", "xhigh", "max")
+_STOP_REASONS = {
+    "max_tokens": CUT_OFF,
+    "model_context_window_exceeded": "the response was cut off at the model's context window",
+    "content_filtered": REFUSED,
+    "guardrail_intervened": REFUSED,
+    "refusal": REFUSED,
+}
 _SETTINGS = {
     "region": "where Bedrock is used, for example eu-central-1",
     "output": "how it is held to JSON: schema, or tool for models without structured outputs, which is what Nova gets",
     **SETTINGS,
+    **REASONING,
     **PATIENCE,
     **aws.SETTINGS,
 }
@@ -27,10 +44,11 @@ class BedrockModel(PricedModel):
     """``ports.LanguageModel``."""
 
     def __init__(self, options: Options) -> None:
-        super().__init__(options, options["model"], price(options, price_of(options["model"])))
+        model = options["model"]
+        super().__init__(options, model, price(options, price_of(model)), default_reasoning_tokens(model))
 
     async def _ask(self, question: Question) -> Said:
-        arguments = {
+        arguments: dict[str, Any] = {
             "modelId": self.model,
             "system": [{"text": question.system}],
             "messages": [{"role": "user", "content": [{"text": question.evidence}]}],
@@ -38,9 +56,13 @@ class BedrockModel(PricedModel):
             "inferenceConfig": {"maxTokens": question.max_tokens},
             **(_tool(question) if _output(self._options) == "tool" else _schema(question)),
         }
+        if effort := self._options.get("effort"):
+            arguments.setdefault("outputConfig", {})["effort"] = effort
         answer = await answered(self._options, "bedrock-runtime", "converse", arguments, question.seconds)
         usage = answer["usage"]
-        return Said(_text(answer["output"]["message"]["content"]), usage["inputTokens"], usage["outputTokens"])
+        text = _text(answer["output"]["message"]["content"])
+        incomplete = _STOP_REASONS.get(answer.get("stopReason", ""), "")
+        return Said(text, usage["inputTokens"], usage["outputTokens"], incomplete=incomplete)
 
 
 def _output(options: Options) -> str:
@@ -69,6 +91,8 @@ def _text(content: list[dict[str, Any]]) -> str:
 
 
 def _check(options: Options) -> None:
+    chosen(options, "effort", *_EFFORTS)
+    parse_reasoning_tokens(options)
     required(options, "model")
     region(options)
     price(options, price_of(options["model"]))

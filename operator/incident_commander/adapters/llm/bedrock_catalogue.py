@@ -13,6 +13,9 @@ from collections.abc import Mapping
 from datetime import date
 from decimal import Decimal
 
+from incident_commander.adapters.llm import asking_aws
+from incident_commander.adapters.llm.priced import REASONING
+from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Options, Price
 
 PRICED = date(2026, 12, 22)
@@ -29,7 +32,18 @@ _PRICES = {
 _GEOGRAPHY = re.compile(r"(us-gov|us|eu|apac|jp|au|ca|global)\.")
 _DEARER = Decimal("1.1")
 """What newer models cost more by a profile that stays in its geography."""
-_GEOGRAPHIES = {"us": "us.", "eu": "eu.", "ap": "apac."}
+_REGIONS = {
+    "us.": "us-east-1 us-east-2 us-west-1 us-west-2",
+    "eu.": "eu-central-1 eu-central-2 eu-north-1 eu-south-1 eu-south-2 eu-west-1 eu-west-3",
+    "apac.": "ap-east-2 ap-northeast-1 ap-northeast-2 ap-south-1 ap-southeast-1 ap-southeast-2 ap-southeast-3 "
+    "ap-southeast-4 ap-southeast-5 ap-southeast-7",
+    "": "eu-west-2 me-central-1 us-gov-west-1",
+}
+"""Regions with default models, by Nova's profile prefix; without a prefix Nova runs in the region itself.
+
+Based on https://docs.aws.amazon.com/bedrock/latest/userguide/models-regions.html of February 2026.
+"""
+_CLAUDE_REASONING_TOKENS = 2048
 
 SORTS, COMPARES, EXPLAINS, CLAUDE = "micro", "lite", "pro", "claude"
 _MODELS = {
@@ -63,14 +77,27 @@ def price_of(model: str) -> Price | None:
     return Price(Decimal(known[0]) * more, Decimal(known[1]) * more, PRICED)
 
 
+def default_reasoning_tokens(model: str) -> int:
+    """Return the extra output tokens for a model that reasons by default, otherwise 0."""
+    return _CLAUDE_REASONING_TOKENS if re.search(r"anthropic\.claude-[a-z]+-5", model) else 0
+
+
 def family(options: Options) -> Mapping[str, Options]:
-    """The models that are meant by a region alone, by what each is called."""
-    region = options["region"]
-    area = "" if region.startswith("us-gov") else _GEOGRAPHIES.get(region[:2], "")
-    found = {name: {**options, "model": area + model} for name, model in _MODELS.items()}
-    if area not in ("us.", "eu."):  # elsewhere Claude would leave the geography
-        del found[CLAUDE]
-    return found
+    """Return the default models of a region by name. Raises ``ConfigurationError`` if it has none."""
+    region = asking_aws.region(options)
+    prefix = next((prefix for prefix, regions in _REGIONS.items() if region in regions.split()), None)
+    if prefix is None:
+        raise ConfigurationError(
+            f"region is {region!r}, which has no default models; use a region such as eu-central-1, or set model to "
+            "an ID from `aws bedrock list-inference-profiles`"
+        )
+    nova = {name: value for name, value in options.items() if name not in REASONING}
+    models = {name: {**nova, "model": prefix + _MODELS[name]} for name in (SORTS, COMPARES, EXPLAINS)}
+    if region == "me-central-1":  # Nova Micro would leave the geography
+        del models[SORTS]
+    if prefix == "us." or region.startswith("eu-"):  # elsewhere Claude would leave the geography
+        models[CLAUDE] = {**options, "model": f"{region[:2]}.{_MODELS[CLAUDE]}"}
+    return models
 
 
 def order(task: str) -> tuple[str, ...]:

@@ -12,7 +12,15 @@ import aiohttp
 from pydantic import BaseModel, Field, ValidationError
 
 from incident_commander.adapters.llm.price import SETTINGS, price
-from incident_commander.adapters.llm.priced import PATIENCE, PricedModel, Said
+from incident_commander.adapters.llm.priced import (
+    CUT_OFF,
+    PATIENCE,
+    REASONING,
+    REFUSED,
+    PricedModel,
+    Said,
+    parse_reasoning_tokens,
+)
 from incident_commander.adapters.options import address, chosen, required, secret
 from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotAnswered
@@ -23,6 +31,8 @@ _LARGEST_ANSWER = 1024 * 1024
 _SHOWN = 300
 """Characters of a refusal that are told."""
 _LIMITS = ("max_tokens", "max_completion_tokens")
+_EFFORTS = ("none", "minimal", "low", "medium", "high", "xhigh", "max")
+_FINISH_REASONS = {"length": CUT_OFF, "content_filter": REFUSED}
 SERVER = {
     "url": "the API's address, for example http://ollama.models:11434/v1",
     "apiKeyFile": "a file that holds the API key, where one is wanted; read for each question",
@@ -31,6 +41,7 @@ _SETTINGS = {
     **SERVER,
     "limit": "the field that bounds the answer: max_tokens, or max_completion_tokens for OpenAI's reasoning models",
     **SETTINGS,
+    **REASONING,
     **PATIENCE,
 }
 _Count = Annotated[int, Field(ge=0, le=100_000_000)]
@@ -46,10 +57,12 @@ class Refused(NotAnswered):
 
 class _Message(BaseModel):
     content: str | None = None
+    refusal: str | None = None
 
 
 class _Choice(BaseModel):
     message: _Message
+    finish_reason: str | None = None
 
 
 class _Usage(BaseModel):
@@ -79,20 +92,25 @@ class Endpoint(PricedModel):
             "response_format": {"type": "json_schema", "json_schema": shape},
             chosen(self._options, "limit", *_LIMITS): question.max_tokens,
         }
+        if effort := self._options.get("effort"):
+            body["reasoning_effort"] = effort
         answer = await posted(self._options, "chat/completions", body, question.seconds)
         try:
             found = _Completion.model_validate_json(answer)
         except ValidationError as error:
             raise NotAnswered(f"{self.model}: the answer is no chat completion", charged=True) from error
-        text, usage = found.choices[0].message.content or "", found.usage
-        return Said(text, usage.prompt_tokens, usage.completion_tokens) if usage else Said(text)
+        choice, usage = found.choices[0], found.usage
+        incomplete = REFUSED if choice.message.refusal else _FINISH_REASONS.get(choice.finish_reason or "", "")
+        read, wrote = (usage.prompt_tokens, usage.completion_tokens) if usage else (None, None)
+        return Said(choice.message.content or "", read, wrote, incomplete=incomplete)
 
 
 async def posted(
     options: Options, path: str, body: Mapping[str, object], seconds: float, largest: int = _LARGEST_ANSWER
 ) -> bytes:
     """What the server answers there within so many seconds. Raises ``NotAnswered``."""
-    url = address(options["url"].rstrip("/")) / path
+    base = address(options["url"])
+    url = base.with_path(f"{base.raw_path.rstrip('/')}/{path}", encoded=True, keep_query=True)
     try:
         # Following a redirect would hand the evidence to somebody whom nobody has named.
         async with (
@@ -133,6 +151,8 @@ def check_server(options: Options) -> None:
 
 
 def _check(options: Options) -> None:
+    chosen(options, "effort", *_EFFORTS)
+    parse_reasoning_tokens(options)
     check_server(options)
     chosen(options, "limit", *_LIMITS)
     price(options)

@@ -12,6 +12,13 @@ from incident_commander.ports import Options, Price, Question, Reply
 LONGEST = 120
 """Seconds for one answer."""
 PATIENCE = {"seconds": f"how long an answer may take, up to {LONGEST}; without it 15 to 40, by the task"}
+_MAX_REASONING_TOKENS = 32_000
+REASONING = {
+    "effort": "the reasoning effort, for example low, or none to turn off thinking in Ollama; not sent by default",
+    "reasoningTokens": "extra output tokens for reasoning; 0 by default, 2048 for Claude 5 on Bedrock",
+}
+CUT_OFF = "the response was cut off at the token limit; raise reasoningTokens or lower effort"
+REFUSED = "the model or its content filter refused the request"
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,6 +29,7 @@ class Said:
     read: int | None = None
     wrote: int | None = None
     sources: tuple[str, ...] = ()
+    incomplete: str = ""
 
 
 class PricedModel(abc.ABC):
@@ -29,16 +37,19 @@ class PricedModel(abc.ABC):
 
     embeds = False
 
-    def __init__(self, options: Options, model: str, price: Price) -> None:
+    def __init__(self, options: Options, model: str, price: Price, reasoning_tokens: int = 0) -> None:
         self._options = options
         self.model = model
         self.price = price
         self._seconds = patience(options)
+        self.reasoning_tokens = parse_reasoning_tokens(options, reasoning_tokens)
 
     async def ask(self, question: Question) -> Reply:
         """See ``ports.LanguageModel``."""
         began = time.monotonic()
-        question = replace(question, seconds=self._seconds or question.seconds)
+        question = replace(
+            question, seconds=self._seconds or question.seconds, max_tokens=question.max_tokens + self.reasoning_tokens
+        )
         try:
             said = await self._ask(question)
         except (KeyError, TypeError, AttributeError) as error:
@@ -54,6 +65,7 @@ class PricedModel(abc.ABC):
             cost=self.price.of(read, wrote),
             seconds=time.monotonic() - began,
             sources=said.sources,
+            incomplete=said.incomplete,
         )
 
     @abc.abstractmethod
@@ -67,3 +79,13 @@ def patience(options: Options) -> int:
     if "seconds" in options and not (written.isascii() and written.isdecimal() and 1 <= int(written) <= LONGEST):
         raise ConfigurationError(f"seconds is {written!r}; it must be a whole number from 1 to {LONGEST}")
     return int(written)
+
+
+def parse_reasoning_tokens(options: Options, default: int = 0) -> int:
+    """Return the ``reasoningTokens`` option. Raises ``ConfigurationError``."""
+    value = options.get("reasoningTokens", str(default))
+    if not (value.isascii() and value.isdecimal() and int(value) <= _MAX_REASONING_TOKENS):
+        raise ConfigurationError(
+            f"reasoningTokens is {value!r}; it must be a whole number from 0 to {_MAX_REASONING_TOKENS}"
+        )
+    return int(value)

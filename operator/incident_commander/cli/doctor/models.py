@@ -15,7 +15,7 @@ from incident_commander.api import kinds
 from incident_commander.cli.doctor.asking import read, told
 from incident_commander.cli.doctor.facts import Facts, Unread
 from incident_commander.cli.doctor.finding import Finding, fail, ok, skipped, warn
-from incident_commander.errors import ConfigurationError, Unavailable
+from incident_commander.errors import ConfigurationError, NotAnswered, Unavailable
 from incident_commander.evidence import fields
 from incident_commander.ports import Cluster, LanguageModel, Object, Options
 
@@ -26,6 +26,8 @@ _CHECK = "Language models"
 _CONFIG_MAP, _FILE = "language-models", "language-models.yaml"
 _ELSEWHERE = "AWS_ENDPOINT_URL_BEDROCK"
 """By which the SDK finds the service that knows of models; a model's ``url`` is that of ``bedrock-runtime``."""
+_GUARDRAIL = "(guardrail)"
+"""The key of the guardrail's finding, which cannot be a model's name."""
 _SOON = timedelta(days=90)
 _PAGE = "docs/aws.md has the rights"
 _WORDS = {
@@ -60,6 +62,8 @@ async def look(
         configured = read_yaml(fields.text(stored, "data", _FILE))
         found = products(configured)
         understood(_without_files(configured))
+        if guardrail := configured.get("guardrail"):
+            trouble[_GUARDRAIL] = await _check_guardrail({key: value for key, value in guardrail.items() if value})
     except ConfigurationError as error:
         if not isinstance(error.__cause__, NotInstalled):
             advice = "mend `languageModels` in the chart's values; docs/language-models.md has examples"
@@ -124,6 +128,21 @@ async def _of_bedrock(name: str, options: Options, facts: Facts) -> Finding:
     return ok(_CHECK, f"{what}: it is there, and may be used{until}")
 
 
+async def _check_guardrail(options: Options) -> Finding:
+    """Apply the guardrail to a fixed sentence: only a real request shows missing cross-region permissions."""
+    from incident_commander.adapters import aws
+    from incident_commander.adapters.llm.guardrails import BedrockGuardrail
+
+    try:
+        await BedrockGuardrail(_usable(options)).objection("The pod is ready.", answer=False)
+    except NotAnswered as error:
+        advice = "run doctor in the coordinator's pod to test its role; see Guardrails in docs/aws.md"
+        if isinstance(error.__cause__, aws.ServiceError) and error.__cause__.status:
+            return warn(_CHECK, f"no model is called while the guardrail fails: {error}", advice)
+        return skipped(_CHECK, f"the guardrail cannot be tested from here: {error}", advice)
+    return ok(_CHECK, "the guardrail responds")
+
+
 def _usable(options: Options) -> Options:
     """Without a file of credentials that is in the pod only."""
     here = Path(options.get("credentialsFile", "")).is_file()
@@ -132,9 +151,10 @@ def _usable(options: Options) -> Options:
 
 async def _of_a_server(name: str, options: Options, web: Reach) -> Finding:
     """https://platform.openai.com/docs/api-reference/models/list, which vLLM, Ollama and llama.cpp have, too."""
-    url, model = f"{options.get('url', '').rstrip('/')}/models", options.get("model", "")
+    base, separator, query = options.get("url", "").partition("?")
+    url, model = f"{base.rstrip('/')}/models", options.get("model", "")
     try:
-        answer = await web.get(url)
+        answer = await web.get(url + separator + query)
     except Unavailable as error:
         return skipped(_CHECK, f"{name}: it cannot be asked from here: {error}", "call doctor in the coordinator's pod")
     if answer.status in (401, 403):

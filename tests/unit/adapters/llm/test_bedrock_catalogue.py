@@ -6,6 +6,7 @@ import pytest
 
 from incident_commander.adapters.llm import DRIVERS
 from incident_commander.adapters.llm.bedrock_catalogue import family, foundation, order, price_of
+from incident_commander.errors import ConfigurationError
 
 TASKS = ("classify", "hypotheses", "explain", "summary", "translate")
 
@@ -15,6 +16,7 @@ TASKS = ("classify", "hypotheses", "explain", "summary", "translate")
     [
         ("us-east-1", "us.amazon.nova-micro-v1:0", "us.anthropic.claude-haiku-5-5"),
         ("eu-central-1", "eu.amazon.nova-micro-v1:0", "eu.anthropic.claude-haiku-5-5"),
+        ("eu-west-2", "amazon.nova-micro-v1:0", "eu.anthropic.claude-haiku-5-5"),
         ("ap-south-1", "apac.amazon.nova-micro-v1:0", None),
         ("us-gov-west-1", "amazon.nova-micro-v1:0", None),
     ],
@@ -39,3 +41,14 @@ def test_a_profile_costs_what_its_model_does_or_a_little_more() -> None:
     assert price_of("eu.anthropic.claude-haiku-5-5").input == Decimal("0.11")  # type: ignore[union-attr]
     assert price_of("global.anthropic.claude-haiku-5-5").input == Decimal("0.10")  # type: ignore[union-attr]
     assert price_of("somebody.else-v1:0") is None
+
+
+@pytest.mark.parametrize("region", ["ca-central-1", "sa-east-1", "il-central-1", "me-south-1", "eusc-de-east-1"])
+def test_region_without_default_models_is_rejected(region: str) -> None:
+    with pytest.raises(ConfigurationError, match="set model"):
+        family({"region": region})
+
+
+def test_effort_applies_to_claude_only() -> None:
+    models = family({"region": "us-east-1", "effort": "low"})
+    assert [name for name, options in models.items() if "effort" in options] == ["claude"]

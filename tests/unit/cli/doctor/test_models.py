@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from aiohttp import web as http
 
 from incident_commander.adapters.kubernetes.http_answer import Reached
 from incident_commander.api import kinds
@@ -18,7 +19,8 @@ from incident_commander.cli.doctor.finding import Finding, Verdict
 from incident_commander.cli.doctor.models import language_models, look
 from incident_commander.errors import Unavailable
 from incident_rehearsal.world import World
-from tests.unit.adapters.llm.service import Service
+from tests.unit.adapters.destinations.products.amazon import Amazon
+from tests.unit.adapters.llm.service import Service, refused
 
 NAMESPACE = "incident-commander"
 NOW = datetime(2026, 12, 22, tzinfo=UTC)
@@ -70,9 +72,11 @@ class Web:
         return Reached(status, json.dumps(body).encode(), "directly")
 
 
-async def said(models: Mapping[str, Mapping[str, str]], web: Web | None = None) -> dict[str, Finding]:
+async def said(
+    models: Mapping[str, Mapping[str, str]], web: Web | None = None, **settings: object
+) -> dict[str, Finding]:
     world, facts = World(1), Facts(NOW, NAMESPACE, "ann")
-    data = {"language-models.yaml": json.dumps({"models": models})}
+    data = {"language-models.yaml": json.dumps({"models": models, **settings})}
     world.apply(kinds.CONFIG_MAP, NAMESPACE, {"metadata": {"name": "language-models"}, "data": data})
     deployment = {"spec": {"template": {"spec": {"containers": [{"env": [TOLD]}]}}}}
     found = await look(world.cluster(), web or Web(), [deployment], facts)  # type: ignore[arg-type]
@@ -176,3 +180,16 @@ async def test_who_names_none_hears_nothing() -> None:
     facts = Facts(NOW, NAMESPACE, "ann")
     assert await look(World(1).cluster(), Web(), [], facts) == {}  # type: ignore[arg-type]
     assert [*language_models(facts)] == []
+
+
+@pytest.mark.parametrize("allowed", [True, False])
+async def test_guardrail_permissions_are_checked(allowed: bool, tmp_path: Path) -> None:
+    class Guardrail(Amazon):
+        def answer(self, request: http.Request, body: bytes) -> http.Response:
+            return http.json_response({"action": "NONE"}) if allowed else refused("AccessDeniedException", 403)
+
+    models = {"own": {"type": "openai-compatible", "url": "http://own.models/v1", "model": "small", **PRICE}}
+    async with (server := Guardrail()).serving():
+        options = {"type": "bedrock", "region": "eu-central-1", "guardrail": "abc123"}
+        findings = await said(models, guardrail=options | server.options(tmp_path, server.key))
+    assert findings["(guardrail)"].verdict is (Verdict.OK if allowed else Verdict.WARN)
