@@ -13,6 +13,9 @@ from e2e.harness.scenario import Scenario
 STAGES = ("stored", "planned", "voted", "approved", "acted", "proven")
 """Each from the end of the one before; the first from the moment when the alert fired."""
 
+EXIT_SETUP_TIMEOUT = 75
+"""EX_TEMPFAIL of sysexits.h; the only exit code that .ci/run retries."""
+
 
 @dataclass
 class Result:
@@ -27,6 +30,7 @@ class Result:
     checks: Sequence[str] = field(default_factory=list)
     recorded: bool = False
     """It was broken and recorded only."""
+    setup_timed_out: bool = False
 
     @property
     def verdict(self) -> str:
@@ -56,6 +60,14 @@ class Result:
         moments = _moments(self.incident) if self.incident is not None else {}
         fired, ended = moments.get("fired"), moments.get("proven")
         return (ended - fired).total_seconds() if fired is not None and ended is not None else None
+
+
+def exit_code(results: Sequence[Result], *, suite_failed: bool) -> int:
+    """Return 0 if everything passed, ``EXIT_SETUP_TIMEOUT`` if every failure is a set-up timeout, else 1."""
+    failures = [result for result in results if result.failure]
+    if suite_failed or not all(result.setup_timed_out for result in failures):
+        return 1
+    return EXIT_SETUP_TIMEOUT if failures else 0
 
 
 _TOLD = {

@@ -54,6 +54,7 @@ class Stage(Workbench):
 
     async def incidents(self) -> list[Json]:
         """Its Incidents."""
+        self.in_setup = False
         found = await self.api.items(incidents(self.home))
         if not self.scenario.about_nodes:
             return found
@@ -258,6 +259,7 @@ class Stage(Workbench):
 
     def check(self, holds: bool, claim: str, found: str) -> None:
         """Note what was proven. Raises ``Failure`` when it does not hold."""
+        self.in_setup = False
         if not holds:
             raise Failure(f"does not hold: {claim}; {found}")
         self.checks.append(claim)

@@ -25,10 +25,10 @@ from e2e.harness.monitoring import Monitoring, of_local_cluster
 from e2e.harness.operator import Operator, operator
 from e2e.harness.people import MEMBERS, People, grant, grant_reporter, people
 from e2e.harness.registry import EmptyRegistry
-from e2e.harness.result import Result
+from e2e.harness.result import Result, exit_code
 from e2e.harness.scenario import Scenario, find
 from e2e.harness.stage import Stage
-from e2e.harness.waiting import Failure, Teller
+from e2e.harness.waiting import Failure, SetupTimeout, Teller
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 
 TOGETHER = 4 * (os.cpu_count() or 1)
@@ -111,6 +111,7 @@ class Suite:
             result.recorded = True
         except (Failure, TimeoutError) as error:
             result.failure = str(error) or f"not done after {SCENARIO_SECONDS} s"
+            result.setup_timed_out = isinstance(error, SetupTimeout)
             stage.say(f"FAILED: {result.failure.splitlines()[0]}")
         result.seconds = time.monotonic() - began
         result.checks = stage.checks
@@ -183,6 +184,9 @@ async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bun
         for scenario in scenarios:
             if scenario.alone:
                 results.append(await suite.play(scenario, slots))
+        if any(result.setup_timed_out for result in results):
+            say("unused RBAC permissions are not checked: a scenario timed out during set-up")
+            whole = False
         trouble = (
             ""
             if bundles
@@ -203,7 +207,7 @@ async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bun
         say(f"FAILED: {trouble}")
     verdict = f"{len(failed)} of {len(results)} failed: {', '.join(failed)}" if failed else f"{len(results)} passed"
     say(f"{verdict} in {say.elapsed():.0f} s")
-    return 1 if failed or trouble else 0
+    return exit_code(results, suite_failed=bool(trouble))
 
 
 async def prepare(

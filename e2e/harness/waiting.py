@@ -17,6 +17,14 @@ class Failure(Exception):
     """Something is not as it must be; the message says what was expected and what was found."""
 
 
+class WaitTimeout(Failure):
+    """A wait reached its deadline."""
+
+
+class SetupTimeout(Failure):
+    """A workload did not start in time, before the scenario injected a fault or asserted anything."""
+
+
 class NotYet(Exception):
     """What is waited for is not there yet; the message says what is there instead."""
 
@@ -44,7 +52,7 @@ class Teller:
 async def wait_for(what: str, ask: Callable[[], Awaitable[T]], *, seconds: float, say: Teller, every: float = 1.0) -> T:
     """The first answer of ``ask`` that is no ``NotYet``; says every few seconds what it still waits for.
 
-    Raises ``Failure`` after so many seconds.
+    Raises ``WaitTimeout`` after so many seconds.
     """
     began = told = time.monotonic()
     while True:
@@ -54,7 +62,7 @@ async def wait_for(what: str, ask: Callable[[], Awaitable[T]], *, seconds: float
             seen = str(error)
         now = time.monotonic()
         if now - began >= seconds:
-            raise Failure(f"waited {seconds:.0f} s for {what}; found: {seen}")
+            raise WaitTimeout(f"waited {seconds:.0f} s for {what}; found: {seen}")
         if now - told >= _TELL_EVERY_SECONDS:
             say(f"waiting for {what} ({now - began:.0f} of {seconds:.0f} s): {seen}")
             told = now

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import json
 import tempfile
-from collections.abc import Mapping
-from dataclasses import dataclass
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -15,7 +15,7 @@ from e2e.harness.api import Api, Json, deployment
 from e2e.harness.commands import run
 from e2e.harness.manifests import read
 from e2e.harness.scenario import Scenario
-from e2e.harness.waiting import NotYet, Teller, wait_for
+from e2e.harness.waiting import NotYet, SetupTimeout, Teller, WaitTimeout, wait_for
 
 READY_SECONDS = 150
 _AGED_SECONDS = 50
@@ -44,6 +44,8 @@ class Workbench:
     api: Api
     variables: Mapping[str, str]
     say: Teller
+    in_setup: bool = field(default=True, init=False)
+    """True until the scenario injects a fault, looks for an Incident or asserts something."""
 
     @property
     def namespace(self) -> str:
@@ -66,7 +68,7 @@ class Workbench:
             if status.get("observedGeneration") != found["metadata"]["generation"] or set(counts) != {spec["replicas"]}:
                 raise NotYet(f"{counts[2]} of {spec['replicas']} available, {counts[1]} updated")
 
-        await wait_for(f"deployment/{name} to be available", ask, seconds=READY_SECONDS, say=self.say)
+        await self._wait_for_start(f"deployment/{name} to be available", ask, READY_SECONDS)
 
     async def aged(self, name: str) -> None:
         """Wait until the containers of a Deployment's pods have run for long enough to be no longer starting."""
@@ -77,7 +79,7 @@ class Workbench:
             if age < _AGED_SECONDS:
                 raise NotYet(f"the youngest is {age:.0f} s old")
 
-        await wait_for(f"the pods of {name} to be older", ask, seconds=READY_SECONDS + _AGED_SECONDS, say=self.say)
+        await self._wait_for_start(f"the pods of {name} to be older", ask, READY_SECONDS + _AGED_SECONDS)
 
     async def ready(self, path: str) -> None:
         """Wait until the object of that path, a Node or a Pod, has the condition Ready."""
@@ -88,7 +90,16 @@ class Workbench:
             if ready != "True":
                 raise NotYet(f"Ready is {ready}")
 
-        await wait_for(f"{path.rsplit('/', 1)[1]} to be Ready", ask, seconds=READY_SECONDS, say=self.say)
+        await self._wait_for_start(f"{path.rsplit('/', 1)[1]} to be Ready", ask, READY_SECONDS)
+
+    async def _wait_for_start(self, what: str, poll: Callable[[], Awaitable[None]], seconds: float) -> None:
+        """Wait for a workload or node. After set-up the same wait is an assertion that it recovered."""
+        try:
+            await wait_for(what, poll, seconds=seconds, say=self.say)
+        except WaitTimeout as timeout:
+            if self.in_setup:
+                raise SetupTimeout(f"set-up timed out: {timeout}") from timeout
+            raise
 
     # -- breaking it -------------------------------------------------------------------------------------
 
@@ -149,6 +160,7 @@ class Workbench:
 
     def broken(self, how: str) -> None:
         """From now on it is broken."""
+        self.in_setup = False
         self.say(how)
 
     async def kustomize(self, path: str, patches: str) -> None:

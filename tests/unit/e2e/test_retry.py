@@ -1,0 +1,56 @@
+"""CI retries set-up timeouts, and never a failed assertion."""
+
+from __future__ import annotations
+
+import os
+import shutil
+import subprocess
+from pathlib import Path
+from unittest.mock import AsyncMock
+
+import pytest
+
+from e2e.harness import workbench
+from e2e.harness.manifests import ROOT
+from e2e.harness.result import EXIT_SETUP_TIMEOUT, Result, exit_code
+from e2e.harness.scenario import find
+from e2e.harness.waiting import SetupTimeout, Teller, WaitTimeout
+
+(SCENARIO,) = find(["bad-image"])
+
+
+async def test_a_timeout_is_a_setup_timeout_only_before_the_fault(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(workbench, "READY_SECONDS", 0)
+    api = AsyncMock()
+    api.get.return_value = {"metadata": {"generation": 1}, "spec": {"replicas": 1}}
+    bench = workbench.Workbench(SCENARIO, api, {"NAMESPACE": "shop"}, Teller())
+    with pytest.raises(SetupTimeout):
+        await bench.available("web")
+    await bench.roll_out("web", image="missing")
+    with pytest.raises(WaitTimeout):
+        await bench.available("web")
+
+
+def test_any_other_failure_prevents_the_retry() -> None:
+    passed, failed, slow = Result(SCENARIO), Result(SCENARIO, "wrong"), Result(SCENARIO, "slow", setup_timed_out=True)
+    assert exit_code([passed], suite_failed=False) == 0
+    assert exit_code([passed, slow], suite_failed=False) == EXIT_SETUP_TIMEOUT
+    assert exit_code([failed, slow], suite_failed=False) == 1
+    assert exit_code([slow], suite_failed=True) == 1
+
+
+@pytest.mark.parametrize(
+    ("first", "retry", "runs", "expected"),
+    [(0, 0, 1, 0), (1, 0, 1, 1), (EXIT_SETUP_TIMEOUT, 0, 2, 0), (EXIT_SETUP_TIMEOUT, EXIT_SETUP_TIMEOUT, 2, 1)],
+)
+def test_ci_script(tmp_path: Path, first: int, retry: int, runs: int, expected: int) -> None:
+    shutil.copytree(ROOT / ".ci", tmp_path / ".ci")
+    stubs = tmp_path / ".venv" / "bin"
+    stubs.mkdir(parents=True)
+    suite = f'echo SUITE; [ "$3" = --failed ] && exit {retry}; exit {first}'
+    for name, script in (("make", "true"), ("python", suite)):
+        (stubs / name).write_text(f"#!/bin/sh\n{script}\n")
+        (stubs / name).chmod(0o755)
+    env = {"PATH": f"{stubs}:{os.environ['PATH']}"}
+    result = subprocess.run([tmp_path / ".ci" / "run"], env=env, capture_output=True, text=True, check=False)
+    assert (result.stdout.count("SUITE"), result.returncode) == (runs, expected)
