@@ -57,10 +57,14 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs]
     verbs: [patch]
-  # DeleteJob, RunJob.
+  # RunJob.
   - apiGroups: [batch]
     resources: [jobs]
     verbs: [create, delete]
+  # DeleteJob.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [create, delete, patch]
   # SuspendJob.
   - apiGroups: [batch]
     resources: [jobs]

@@ -34,6 +34,7 @@ _PATCHABLE = frozenset(
         "statefulsets.apps",
         "daemonsets.apps",
         "cronjobs.batch",
+        "jobs.batch",
         "horizontalpodautoscalers.autoscaling",
         "pods",
         "nodes",

@@ -4,7 +4,7 @@
 CordonNode:
   - {apiGroups: [""], resources: [nodes], verbs: [patch]}
 DeleteJob:
-  - {apiGroups: [batch], resources: [jobs], verbs: [create, delete]}
+  - {apiGroups: [batch], resources: [jobs], verbs: [create, delete, patch]}
 DeletePod:
   - {apiGroups: [""], resources: [pods], verbs: [delete]}
 DrainNode:
