@@ -18,6 +18,7 @@ from incident_commander.evidence.evidence import Log, Note, reference
 from incident_commander.evidence.lines import clean_line
 from incident_commander.evidence.redaction.names import holds_secret
 from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.redaction.settings import mask_field, split_path
 from incident_commander.evidence.structured import abridged
 from incident_commander.ports import Object, Query, Series
 
@@ -39,16 +40,26 @@ def spoken(text: str, limit: int = MAX_VALUE) -> str:
 
 
 def setting(name: str, value: Any) -> str:
-    """A value of a field in one line, hidden when the name says that it is secret."""
-    written = value if isinstance(value, str) else json.dumps(value, sort_keys=True, default=str)
+    """Format the value of the field at path ``name`` on one line, hiding configuration that is not clearly harmless."""
+    written = _serialize(mask_field(split_path(name), value))
     named = name.removesuffix(".value").rstrip("]").rsplit("[", 1)[-1]
     return _REDACTOR.hide(written, "named") if holds_secret(named, written) else spoken(written)
 
 
-def _secret_variable(obj: Object, path: str, written: str) -> bool:
-    """Whether the path is the value of a variable or header whose name says that it is secret."""
-    above, _, last = path.rpartition(".")
-    return last == "value" and holds_secret(fields.text(value_at(obj, above), "name"), written)
+def _serialize(value: Any) -> str:
+    return value if isinstance(value, str) else json.dumps(value, sort_keys=True, default=str)
+
+
+def _mask_at(obj: Object, path: str) -> Any:
+    """Mask a field together with its parent where that decides: a variable's name, or the preceding argument."""
+    if argument := re.fullmatch(r"(.*\.(?:args|command))\[(\d+)\]", path):
+        return fields.value(_mask_at(obj, argument[1]), int(argument[2]))
+    steps, value = split_path(path), value_at(obj, path)
+    if path.endswith(".value") and (name := fields.text(value_at(obj, path.removesuffix(".value")), "name")):
+        if holds_secret(name, _serialize(value)):
+            return _REDACTOR.hide(_serialize(value), "named")
+        steps[-2] = name
+    return mask_field(steps, value)
 
 
 def value_at(obj: Object, path: str) -> Any:
@@ -59,9 +70,8 @@ def value_at(obj: Object, path: str) -> Any:
 
 def of_object(obj: Object, path: str) -> Citation:
     """A field of an object."""
-    found = value_at(obj, path)
-    written = found if isinstance(found, str) else json.dumps(found, sort_keys=True, default=str)
-    shown = _REDACTOR.hide(written, "named") if _secret_variable(obj, path, written) else spoken(written)
+    written = _serialize(value_at(obj, path))
+    shown = spoken(_serialize(_mask_at(obj, path)))
     version = fields.text(obj, "metadata", "resourceVersion")
     exact = shown == written.strip()
     return Citation(

@@ -9,6 +9,7 @@ from typing import Any, NamedTuple
 
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.redaction.settings import mask_field, split_path
 from incident_commander.evidence.revisions import OF_CONTENT, RESTARTED
 
 MAX_TEXT = 80
@@ -36,11 +37,16 @@ class Difference(NamedTuple):
                 return f"restarted by {by}" if str(self.after or "") > str(self.before or "") else ""
             if OF_CONTENT.search(self.key):
                 return citing.spoken(f"{self.key}: other content of a ConfigMap or Secret", 2 * MAX_TEXT)
-            return self._values(self.key, f"annotation {self.key}")
-        return self._values(self.path, _OF_PODS.sub("", self.path))
+            return self._values(f"annotation {self.key}")
+        return self._values(_OF_PODS.sub("", self.path))
 
-    def _values(self, name: str, shown: str) -> str:
-        was, now = (citing.setting(name, value)[:MAX_TEXT] for value in (self.before, self.after))
+    def mask_values(self) -> Difference:
+        """Return the difference without configuration values that are not clearly harmless."""
+        path = split_path(self.path)
+        return self._replace(before=mask_field(path, self.before), after=mask_field(path, self.after))
+
+    def _values(self, shown: str) -> str:
+        was, now = (citing.setting(self.path, value)[:MAX_TEXT] for value in (self.before, self.after))
         if self.before is None or self.after is None:
             said = f"{shown}: {now} (new)" if self.before is None else f"{shown}: removed, it was {was}"
             return citing.spoken(said, 4 * MAX_TEXT)

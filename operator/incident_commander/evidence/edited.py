@@ -87,7 +87,10 @@ class Edited:
             "tool": tool(version.by),
             "undoneFor": version.undone_for,
             "confirmed": version.confirmed,
-            "differences": [{"path": d.path, "before": d.before, "after": d.after} for d in self.differences],
+            "differences": [
+                {"path": d.path, "before": d.before, "after": d.after}
+                for d in map(Difference.mask_values, self.differences)
+            ],
             "unseen": self.unseen(),
         }
 

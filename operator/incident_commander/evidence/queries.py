@@ -165,7 +165,7 @@ def alert(labels: Mapping[str, str], target: TargetRef | None = None) -> Query:
     selectors = [equals("alertname", params["alertname"])]
     for label in IDENTIFYING_LABELS:
         text = labels.get(label)
-        if text is None:
+        if text is None or "[REDACTED:" in text:  # A redacted value matches no series, which would read as resolved.
             continue
         if label == "pod" and target is not None and target.kind in KINDS_WITH_PODS:
             selectors.append(matches("pod", pod_pattern(target.kind, target.name)))

@@ -11,6 +11,7 @@ import re
 from dataclasses import dataclass
 
 from incident_commander.evidence.redaction.commands import COMMANDS, STATEMENTS
+from incident_commander.evidence.redaction.files import FILE_FORMATS
 from incident_commander.evidence.redaction.forms import ENCODED, MARKUP, TOLD
 from incident_commander.evidence.redaction.named import MAYBE, MAYBE_HINTS, NAME_ENDS, NAMED, NO_VALUE, SAID
 from incident_commander.evidence.redaction.sentences import SENTENCES
@@ -106,7 +107,7 @@ PATTERNS: tuple[Pattern, ...] = (
     ),
     *(_pattern("url-password", regex, hints) for regex, hints in ENCODED),
     *(_pattern("command", regex, hints) for regex, hints in COMMANDS),
-    *(_pattern("credential", regex, hints) for regex, hints in STATEMENTS),
+    *(_pattern("credential", regex, hints) for regex, hints in (*STATEMENTS, *FILE_FORMATS)),
     *(_pattern("named", regex, hints) for regex, hints in (*MARKUP, *TOLD)),
     *(_pattern("named", regex) for regex in NAMED),
     *(_pattern("named", regex, hints) for regex, hints in SAID),

@@ -48,8 +48,9 @@ class Redactor:
     it afterwards. None: no tags.
     """
 
-    def __init__(self, key: bytes | None = None) -> None:
+    def __init__(self, key: bytes | None = None, *, keep_emails: bool = False) -> None:
         self._key = key
+        self._keep_emails = keep_emails
 
     def hide(self, secret: str, kind: str) -> str:
         """What stands for a secret, or what stands for it already."""
@@ -75,6 +76,8 @@ class Redactor:
             found.update(OF_NAMES)
         for place in sorted(found):
             pattern = PATTERNS[place]
+            if self._keep_emails and pattern.kind == "email":
+                continue
             if pattern.outline is None or not text.isascii() or pattern.outline.search(lowered):
                 text = hidden.matches(pattern, text)
         return hidden.shown(text)

@@ -1,0 +1,154 @@
+"""The allow-list for configuration: key names are shown, values only when they are clearly harmless.
+
+Patterns cannot recognise every password format, so env values and config files are hidden by default.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+from typing import Any
+
+from incident_commander.api.names import GROUP
+from incident_commander.evidence.redaction.names import holds_secret
+from incident_commander.evidence.redaction.objects import redact_value
+from incident_commander.evidence.redaction.redactor import Redactor
+
+HIDDEN_VALUE = "[REDACTED:value]"
+MAX_HARMLESS_LENGTH = 256
+
+_REDACTOR = Redactor()
+_MARKER = re.compile(r"\[REDACTED:[a-z-]{1,32}(?::[0-9a-f]{8})?\]")
+_HOST = r"[a-z0-9][a-z0-9_.-]*"
+_PATH = r"(?:/[a-z0-9_.-]*)+"
+_HARMLESS = re.compile(
+    r"(?i:true|false|null|none|yes|no|on|off|enabled?|disabled?|required?|optional|auto|always|never|default|strict"
+    r"|trace|debug|info|notice|warn|warning|error|fatal|critical|dev|development|test|staging|prod|production"
+    r"|json|text|yaml|tcp|udp|https?|grpc|tls|utc|utf-?8|localhost"
+    r"|-?\d{1,7}(?:\.\d{1,6})?(?:[nuµm]?s|[mhd%]|[kmgt]i?b?)?|v?\d{1,4}(?:\.\d{1,4}){1,3}(?:/\d\d?)?|v\d{1,3})"
+    r"|\$\([\w.-]+\)|\$\{[\w.-]+\}|-X(?:m[xsn]|ss)\d+[kKmMgG]?|-XX:[+-]?[A-Za-z]+(?:=[\d.]+[kKmMgG]?)?"
+    rf"|{_PATH}|(?:{_HOST})?:\d{{2,5}}|{_HOST}\.(?:svc|local|internal|example|com|net|org|io)"
+    rf"|(?:jdbc:)?[a-z][a-z0-9+]*://{_HOST}(?::\d{{1,5}})?(?:{_PATH})?"
+)
+_DESCRIPTIVE_NAME = re.compile(
+    r"(?:host|hostname|addr|address|server|service|endpoint|upstream|backend|port|region|zone|mode|level|format|env"
+    r"|environment|profile|type|driver|engine|strategy|policy|protocol|scheme|locale|lang|tz|namespace|topic|queue"
+    r"|database|db.?name|schema|table|bucket|feature|version|dir|file|size|byte|limit|count|timeout|worker|currency)s?$",
+    re.IGNORECASE,
+)
+_IDENTIFIER = re.compile(r"[A-Za-z0-9][\w./-]{0,62}")
+_SENSITIVE_NAME = re.compile(r"(?:^|[^a-z])(?:pin|code|seed|login|auth|creds?|webhook)(?:$|[^a-z])", re.IGNORECASE)
+_URL = re.compile(
+    rf"(?P<scheme>(?:jdbc:)?[a-z][a-z0-9+]*://)(?P<login>\S*@)?(?P<host>{_HOST}(?::\d{{1,5}})?)(?P<rest>[/?;][^\s@]*)?"
+)
+_ASSIGNMENT = re.compile(
+    r"""(?P<head>\s*+(?:-\s+|export\s+|set\s+)?["']?(?P<key>[A-Za-z_][\w.-]{0,80}+)["']?"""
+    r"""(?:\s*+=(?!=|$)\s*+|\s*+:(?:\s++|$)|\s++))(?P<value>.*)"""
+)
+_STRUCTURE = re.compile(r"[\s{}\[\](),;|>-]*")
+_TOKEN = re.compile(r"[A-Za-z0-9]{8,}")
+_WORD = re.compile(r"(?:[A-Z]?[a-z]{1,20}+(?:[A-Z]{1,5}+[a-z]{2,20}+)*+|[A-Z]{1,20}+)\d{0,2}|\d+[A-Za-z]{0,3}")
+
+
+def find_opaque_tokens(text: str) -> list[str]:
+    """Return the alphanumeric runs that are neither words nor numbers, as generated credentials are."""
+    return [token for token in _TOKEN.findall(text) if not _WORD.fullmatch(token)]
+
+
+def is_harmless(name: str, value: str) -> bool:
+    """Return True if the value of the variable or key is on the allow-list."""
+    if len(value) > MAX_HARMLESS_LENGTH or holds_secret(name, value) or find_opaque_tokens(value):
+        return False
+    if _SENSITIVE_NAME.search(name) and not _DESCRIPTIVE_NAME.search(name) and not value.isalpha():
+        return not value
+    descriptive = _DESCRIPTIVE_NAME.search(name) is not None
+    parts = value.replace(",", " ").split()
+    allowed = all(_HARMLESS.fullmatch(part) or (descriptive and _IDENTIFIER.fullmatch(part)) for part in parts)
+    return allowed and _REDACTOR.text(value) == value
+
+
+def mask_value(name: str, value: str) -> str:
+    """Return a harmless value unchanged, a URL without its credentials, and a marker for anything else."""
+    if _MARKER.fullmatch(value) or is_harmless(name, value):
+        return value
+    if holds_secret(name, value):
+        return _REDACTOR.hide(value, "named")
+    url = _URL.fullmatch(value) if len(value) <= 4 * MAX_HARMLESS_LENGTH else None
+    if url is None or find_opaque_tokens(url["host"]):
+        return HIDDEN_VALUE
+    rest = url["rest"] or ""
+    login = "[REDACTED:url-password]@" if url["login"] else ""
+    return f"{url['scheme']}{login}{url['host']}{rest if is_harmless(name, rest) else f'/{HIDDEN_VALUE}'}"
+
+
+def mask_config(name: str, text: str) -> str:
+    """Mask a ConfigMap entry. In a file, each line keeps its key."""
+    if holds_secret(name, text) or ("\n" not in text and "." not in name):
+        return mask_value(name, text)
+    return "\n".join(_mask_line(name, line) for line in _REDACTOR.lines(text.split("\n")))
+
+
+def _mask_line(name: str, line: str) -> str:
+    if _STRUCTURE.fullmatch(line):
+        return line
+    match = _ASSIGNMENT.fullmatch(line)
+    if match is None or find_opaque_tokens(match["key"]):
+        return mask_value(name, line)
+    value = match["value"].strip("\"',; \r")
+    masked = value if _STRUCTURE.fullmatch(value) else mask_value(match["key"], value)
+    return line if masked == value else match["head"] + masked
+
+
+def mask_free_text(name: str, text: str) -> str:
+    """Mask a command argument or an annotation: words remain, credentials and opaque tokens do not."""
+    if holds_secret(name, text):
+        return _REDACTOR.hide(text, "named")
+    redacted: str = redact_value(text, _REDACTOR)
+    if _MARKER.fullmatch(redacted):
+        return redacted
+    return _TOKEN.sub(lambda token: token[0] if _WORD.fullmatch(token[0]) else HIDDEN_VALUE, redacted)
+
+
+def mask_field(path: Sequence[str], value: Any, replace: Callable[[str, str], Any] = lambda _, masked: masked) -> Any:
+    """Mask all configuration in a field of a Kubernetes object.
+
+    ``path`` leads to the field and identifies list items by name where possible. ``replace`` receives each string that
+    may not be shown and its masked form, and returns the substitute.
+    """
+    if isinstance(value, dict):
+        if isinstance(value.get("name"), str) and "value" in value:
+            path = [*path[:-1], value["name"]]
+        return {key: mask_field([*path, str(key)], child, replace) for key, child in value.items()}
+    if isinstance(value, list):
+        # Some arguments are secret only because of the argument before them.
+        in_context = redact_value(value, _REDACTOR) if path and path[-1] in ("args", "command") else value
+        return [
+            replace(item, mask_free_text("", masked))
+            if isinstance(item, str) and masked != item
+            else mask_field([*path, str(index)], item, replace)
+            for index, (item, masked) in enumerate(zip(value, in_context, strict=True))
+        ]
+    if not isinstance(value, str):
+        return value
+    masked = _mask_string(path, value)
+    return value if masked == value else replace(value, masked)
+
+
+def _mask_string(path: Sequence[str], text: str) -> str:
+    grandparent, parent, key = ["", "", "", *path][-3:]
+    if grandparent in ("env", "httpHeaders") and key == "value":
+        return mask_value(parent, text)
+    if parent in ("data", "binaryData", "stringData") and not grandparent:
+        return mask_config(key, text)
+    if parent in ("args", "command") or (parent == "annotations" and not key.startswith(f"{GROUP}/")):
+        return mask_free_text(key, text)
+    return text if key in ("name", "image") else _REDACTOR.text(text)
+
+
+def split_path(path: str) -> list[str]:
+    """Split a displayed path such as ``containers[web].env[MODE].value`` or ``data.app.yaml line 3``."""
+    if entry := re.fullmatch(r"(data|binaryData|(?:.*?\.)?annotations)\.(.+?)( line \d+)?", path):
+        # The trailing dot marks a single line as part of a file, even if the file has no extension.
+        return [*entry[1].split("."), entry[2] + ("." if entry[3] and not holds_secret(entry[2], "text") else "")]
+    steps = re.findall(r'\["?([^\]"]*)"?\]|([^.\[\]]+)', re.sub(r" line \d+$", "", path))
+    return [item or key for item, key in steps]

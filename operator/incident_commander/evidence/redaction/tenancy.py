@@ -1,0 +1,49 @@
+"""Removes other namespaces' log lines, Events and configuration from a diagnosis. Object names and status remain."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from difflib import SequenceMatcher
+
+from incident_commander.api.statement import Citation, CitationKind, Diagnosis
+from incident_commander.evidence.redaction.outbound import map_text
+
+OTHER_NAMESPACE = "[REDACTED:other-namespace]"
+SHARED_NAMESPACES = frozenset({"kube-system", "kube-node-lease"})
+"""Cluster infrastructure that every tenant depends on."""
+MIN_QUOTE_LENGTH = 20
+
+
+def confine_to_namespaces(diagnosis: Diagnosis, namespaces: Collection[str | None]) -> Diagnosis:
+    """Hide content cited from outside ``namespaces``, including where a summary or a fact quotes it."""
+    foreign = [c for hypothesis in diagnosis.hypotheses for c in hypothesis.evidence if _is_foreign(c, namespaces)]
+    if not foreign:
+        return diagnosis
+    # Events are Kubernetes' own wording and mostly names, which summaries and facts need.
+    quotes = [citation.value for citation in foreign if citation.kind is not CitationKind.EVENT]
+    hidden = {"value": OTHER_NAMESPACE, "resource_version": None}
+    hypotheses = []
+    for hypothesis in diagnosis.hypotheses:
+        texts = {"summary": hypothesis.summary, "facts": hypothesis.facts}
+        evidence = [c.model_copy(update=hidden) if c in foreign else c for c in hypothesis.evidence]
+        update = {**map_text(texts, lambda text: _hide_quotes(text, quotes)), "evidence": evidence}
+        hypotheses.append(hypothesis.model_copy(update=update))
+    return diagnosis.model_copy(update={"hypotheses": hypotheses})
+
+
+def _is_foreign(citation: Citation, namespaces: Collection[str | None]) -> bool:
+    parts = citation.ref.split("/")
+    if len(parts) < 3 or parts[1] in namespaces or parts[1] in SHARED_NAMESPACES:
+        return False
+    if citation.kind is CitationKind.OBJECT:
+        content = (".env", ".args", ".command", ".annotations", ".terminated.message")
+        return citation.path.startswith("data") or any(field in citation.path for field in content)
+    return citation.kind in (CitationKind.LOG, CitationKind.EVENT)
+
+
+def _hide_quotes(text: str, quotes: Sequence[str]) -> str:
+    for quote in quotes:
+        for start, _, length in reversed(SequenceMatcher(None, text, quote, autojunk=False).get_matching_blocks()):
+            if length >= MIN_QUOTE_LENGTH or (length == len(quote) and " " in quote):
+                text = text[:start] + OTHER_NAMESPACE + text[start + length :]
+    return text
