@@ -11,6 +11,7 @@ from typing import Final
 
 import jsonpointer
 
+from incident_commander.actions import withheld
 from incident_commander.api.plan import FieldValue, Op, Operation
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.consensus.canonical import canonical_text
@@ -153,6 +154,9 @@ def same(path: str, one: object, other: object) -> bool:
 
 
 def _same(one: object, other: object, *, quantities: bool) -> bool:
+    for reference, text in ((one, other), (other, one)):
+        if isinstance(text, str) and withheld.is_reference(reference):
+            return withheld.matches(reference, text)
     if isinstance(one, Mapping) and isinstance(other, Mapping):
         keys = {k for k, v in one.items() if v is not None} | {k for k, v in other.items() if v is not None}
         return all(_same(one.get(k), other.get(k), quantities=quantities or k == "resources") for k in keys)

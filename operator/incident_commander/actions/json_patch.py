@@ -9,11 +9,13 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from incident_commander.actions import withheld
 from incident_commander.actions.fields import ABSENT, decode, pointer, read, same, stands
 from incident_commander.api.incident import StepRecord
 from incident_commander.api.plan import Op, Operation, Step, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
+from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.ports import Object
 
 JSONPatch = list[dict[str, object]]
@@ -33,7 +35,7 @@ def json_patch(step: Step, current: Object) -> JSONPatch:
             raise Refusal(
                 "PreImageChanged",
                 f"{step.target}: {field.path} is {_shown(current, field.path)}, the plan was made for"
-                f" {field.value or 'no such field'}; a new plan is needed",
+                f" {_text(field.path, decode(field.value)) if field.value else 'no such field'}; a new plan is needed",
             )
     paths = [field.path for field in step.pre_image]
     return [*_tests(current, paths), *map(_operation, step.operations)]
@@ -53,8 +55,8 @@ def undo_patch(record: StepRecord, current: Object) -> JSONPatch:
         path, found, written = _difference(changed.path, read(current, changed.path), decode(changed.value))
         raise Refusal(
             Reason.CHANGED_SINCE,
-            f"{record.target}: {path} is {_text(found)}, {_text(written)} was written; somebody else changed it since, "
-            "so it is left alone. Compare with status.execution and decide by hand",
+            f"{record.target}: {path} is {_text(path, found)}, {_text(path, written)} was written; "
+            "somebody else changed it since, so it is left alone. Compare with status.execution and decide by hand",
         )
     operations = {op.path for op in record.operations}
     pins = [f for f in record.pre_image if f.path not in operations]
@@ -126,11 +128,11 @@ def _operation(operation: Operation) -> dict[str, object]:
 
 
 def _shown(current: Object, path: str) -> str:
-    return _text(read(current, path))
+    return _text(path, read(current, path))
 
 
-def _text(value: object) -> str:
-    return "absent" if value is ABSENT else str(value)[:120]
+def _text(path: str, value: object) -> str:
+    return "absent" if value is ABSENT else str(mask_field(path.split("/")[1:], withheld.display(value)))[:120]
 
 
 def _difference(path: str, found: object, wanted: object) -> tuple[str, object, object]:

@@ -17,6 +17,8 @@ from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.evidence.redaction.settings import mask_value
 from incident_commander.ports import Object
 
 _NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_.-]*")
@@ -45,6 +47,10 @@ class SetEnv(Action):
             raise Refusal("BadParameter", f"SetEnv: {name[:64]!r} is no name of an environment variable")
         if "value" in request.parameters and not name:
             raise Refusal("MissingParameter", "SetEnv: a value needs the name of the variable")
+        if redact(request.parameters.get("value", "")) != request.parameters.get("value", ""):
+            raise Refusal(
+                "LooksLikeSecret", f"SetEnv: the value for {name} contains a credential; use a Secret instead"
+            )
         place = find_container(target, request.parameters.get("container", ""))
         where = f"container {place.name} of {reference(target)}"
         if "value" in request.parameters:
@@ -124,7 +130,10 @@ def _values(place: Place, wanted: _Env) -> dict[str, object]:
 
 
 def _said(changed: Sequence[str], env: _Env, wanted: _Env) -> str:
-    before, after = ({e.get("name"): e.get("value", "") for e in entries} for entries in (env, wanted))
+    before, after = (
+        {e.get("name"): mask_value(str(e.get("name")), e.get("value", "")) for e in entries}
+        for entries in (env, wanted)
+    )
     return ", ".join(
         f"{name} {before.get(name)!r} → {after[name]!r}" if name in after else f"{name} is removed" for name in changed
     )

@@ -7,12 +7,14 @@ from typing import Any
 
 from incident_commander.actions.action import Situation, StepRequest
 from incident_commander.actions.fields import changes, field_value
+from incident_commander.actions.withholding import protect_step
 from incident_commander.api.kinds import Kind, custom_kind
 from incident_commander.api.plan import Risk, Step, Undo, Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference, target_of
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
 
 
@@ -61,7 +63,7 @@ def related(situation: Situation, kind: Kind) -> Sequence[Object]:
 
 def written(request: StepRequest, verb: Verb, **how: Any) -> Step:
     """The step that was asked for, with the fields of ``Step`` that the action has decided."""
-    return Step(
+    step = Step(
         name=request.step_name,
         action=request.action.name,
         target=target_of(request.situation.target),
@@ -69,6 +71,7 @@ def written(request: StepRequest, verb: Verb, **how: Any) -> Step:
         verb=verb,
         **how,
     )
+    return protect_step(step.model_copy(update={"summary": redact(step.summary)}), request.situation.target)
 
 
 def spell_out(

@@ -5,6 +5,7 @@ from __future__ import annotations
 from incident_commander.actions.action import Bounds, Situation
 from incident_commander.actions.catalogue import CATALOGUE
 from incident_commander.actions.fields import stands
+from incident_commander.actions.withholding import has_withheld_values, withhold_values
 from incident_commander.api.plan import Plan, Risk, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
@@ -34,6 +35,7 @@ def confirm_step(plan: Plan, step: Step, situation: Situation, bounds: Bounds) -
     if node is not None and fields.text(situation.target, "spec", "nodeName") != node:
         raise Refusal(Reason.OUTSIDE_CATALOGUE, f"{step.target} does not run on node {node}, which is drained")
     current = action.plan(situation, step.parameters, bounds=bounds, issued_at=plan.issued_at, step_name=step.name)
+    step = withhold_values(step)  # Plans from earlier releases hold literal values.
     if essence(current) == essence(step):
         if _RISKS.index(current.risk) > _RISKS.index(step.risk):
             raise Refusal(
@@ -70,6 +72,8 @@ def _change(current: Step, planned: Step) -> str | None:
     before = {field.path: field.value for field in planned.pre_image}
     for field in current.pre_image:
         if field.path in before and before[field.path] != field.value:
+            if has_withheld_values(planned) or has_withheld_values(current):
+                return f"{field.path} has another value"
             return f"{field.path}: {before[field.path]} → {field.value}"
     if current.target.generation != planned.target.generation:
         return f"generation {planned.target.generation} → {current.target.generation}"

@@ -4,6 +4,8 @@ from typing import Any
 
 import pytest
 
+from incident_commander.actions import withheld
+from incident_commander.actions.fields import decode, encode
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.ports import Object
 from tests.unit.actions.workloads import container, controller_revision, plan, refusal, replica_set, template, workload
@@ -24,14 +26,20 @@ def deployment(*env: dict[str, Any]) -> Object:
     return workload(spec={"template": template(web(*env))})
 
 
+def resolved(text: str | None) -> str | None:
+    return text and encode(withheld.resolve(decode(text), ["good", "bad", "new", "$(A)2"]), ENV)
+
+
 def writes(step: Step) -> dict[str, str | None]:
-    return {op.path: op.value for op in step.operations}
+    return {op.path: resolved(op.value) for op in step.operations}
 
 
 def test_a_value_is_set_in_its_place() -> None:
     step = plan(SET, deployment(var("A", "1"), var("B", "$(A)2")), name="A", value="9")
     assert writes(step) == {ENV: '[{"name":"A","value":"9"},{"name":"B","value":"$(A)2"}]'}
-    assert [op.value for op in step.undo.operations] == ['[{"name":"A","value":"1"},{"name":"B","value":"$(A)2"}]']
+    assert [resolved(op.value) for op in step.undo.operations] == [
+        '[{"name":"A","value":"1"},{"name":"B","value":"$(A)2"}]'
+    ]
     assert "A '1' → '9'" in step.summary
 
 
@@ -61,6 +69,7 @@ def test_without_a_value_the_one_of_the_revision_before_comes_back() -> None:
     whole = plan(SET, now, related)
     assert writes(whole) == {ENV: '[{"name":"A","value":"good"}]'}
     assert "as in revision 1 before revision 2" in whole.summary
+    assert "good" not in whole.model_dump_json()
 
 
 def test_a_stateful_set_keeps_its_revisions_elsewhere() -> None:

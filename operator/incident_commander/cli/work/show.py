@@ -6,9 +6,11 @@ import contextlib
 from collections.abc import Sequence
 from pathlib import Path
 
+from incident_commander.actions.value_sources import restore_step
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import LABEL_ARCHIVED, NOT_ARCHIVED, OPERATOR_NAMESPACE
+from incident_commander.api.plan import ActionName, Plan
 from incident_commander.cli.options import Output, PageOutput
 from incident_commander.cli.render.incident import incident_page
 from incident_commander.cli.render.listing import IncidentTable
@@ -22,7 +24,7 @@ from incident_commander.cli.work.memory import Place
 from incident_commander.cli.work.output import print_data
 from incident_commander.cli.work.session import Desk, Session, console, fail, read_as
 from incident_commander.cli.work.similar import recalled
-from incident_commander.errors import ClusterError, StoreError
+from incident_commander.errors import ClusterError, Refusal, StoreError
 from incident_commander.evidence import fields
 from incident_commander.evidence.edited import Edited
 from incident_commander.guards.undone_changes import MemoryForPeople
@@ -116,7 +118,7 @@ async def proposal(desk: Desk, name: str) -> None:
     """Patches of a kustomization, the reason above each."""
     _, incident = await desk.incident(name)
     plan = incident.status.plan
-    text = kustomize_patches(plan) if plan is not None else ""
+    text = kustomize_patches(await _restore_proposal(desk, plan)) if plan is not None else ""
     if not text:
         raise CommandError(
             f"print a proposal of {incident.key}",
@@ -124,6 +126,18 @@ async def proposal(desk: Desk, name: str) -> None:
             f"see what it found and did: `{desk.program} show {name} -n {incident.metadata.namespace}`",
         )
     desk.out.file.write(text)
+
+
+async def _restore_proposal(desk: Desk, plan: Plan) -> Plan:
+    """Read the withheld values with the user's permissions: a patch for a repository needs them spelled out."""
+    steps = []
+    for step in plan.steps:
+        desk.trying(f"read the proposed values from {step.target} and its revisions")
+        try:
+            steps.append(await restore_step(desk.cluster, step) if step.action is ActionName.GITOPS_PROPOSAL else step)
+        except Refusal as refusal:
+            raise desk.no(str(refusal), "revert the commit in the repository") from None
+    return plan.model_copy(update={"steps": steps})
 
 
 async def timeline(desk: Desk, name: str, output: Output) -> None:

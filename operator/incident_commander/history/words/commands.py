@@ -10,6 +10,7 @@ import re
 import shlex
 from collections.abc import Iterator
 
+from incident_commander.actions.withholding import has_withheld_values, withhold_values
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Op, Plan, Step, Verb
 
@@ -58,6 +59,8 @@ def _command(step: Step) -> str:
         return f"kubectl delete {on}"
     if step.verb is not Verb.PATCH:
         return ""  # kubectl evicts the pods of whole nodes only, and makes no Job of another one
+    if has_withheld_values(withhold_values(step)):
+        return ""  # The patch would have to spell out configuration values.
     subresource = f" --subresource={step.subresource}" if step.subresource else ""
     patch = json.dumps([*_patch(step)], separators=(",", ":"), ensure_ascii=False)
     return f"kubectl patch {on}{subresource} --type=json -p {shlex.quote(patch)}"

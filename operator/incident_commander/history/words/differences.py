@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
+from incident_commander.actions import withheld
 from incident_commander.api.plan import FieldValue, Op, Operation
-from incident_commander.evidence.redaction.names import holds_secret
-from incident_commander.evidence.redaction.redactor import Redactor
+from incident_commander.evidence.redaction.settings import mask_field, split_path
 
 _NAME = "/name"
 """A plan records it of each entry of a list that its paths lead through."""
@@ -41,16 +42,11 @@ def changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue]) ->
 
 
 def _shown(path: str, value: str | None) -> str | None:
-    """The value, unless its name says that it is secret; of an object what is not."""
+    """Mask JSON text. A value that is hidden completely becomes a bare marker."""
     if value is None:
         return None
-    name = path.removesuffix(".value").rstrip("]").rsplit("[", 1)[-1]
-    if holds_secret(name, str(parsed(value))):
-        return _REDACTOR.hide(value, "named")
-    return _REDACTOR.text(value) if value.startswith(("{", "[")) else value
-
-
-_REDACTOR = Redactor()
+    masked = mask_field(split_path(path), withheld.display(parsed(value)))
+    return masked if isinstance(masked, str) and re.fullmatch(r"\[REDACTED:[a-z-]+\]", masked) else _written(masked)
 
 
 class _Absent:
@@ -71,7 +67,7 @@ def parsed(text: str | None) -> _Json:
 
 
 def _differences(path: str, old: _Json, new: _Json) -> Iterator[Change]:
-    if isinstance(old, dict) and isinstance(new, dict):
+    if all(isinstance(side, dict) and not withheld.is_reference(side) for side in (old, new)):
         for key in sorted({*old, *new}):
             yield from _differences(_joined(path, key), old.get(key, _Absent()), new.get(key, _Absent()))
     elif (sides := _by_name(old, new)) is not None:

@@ -7,9 +7,11 @@ from collections.abc import Iterator, Sequence
 
 import yaml
 
+from incident_commander.actions import withheld
 from incident_commander.api.incident import Attempt, Consensus, StepRecord
 from incident_commander.api.plan import ActionName, FieldValue, Op, Plan, Step, Verb, VerificationPlan
 from incident_commander.api.statement import Decision
+from incident_commander.evidence.redaction.settings import mask_field
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.differences import Change, changes, parsed
 
@@ -74,7 +76,7 @@ def written(step: Step | StepRecord) -> list[list[Marked]]:
         done = "evicted" if step.verb is Verb.EVICT else "deleted"
         return [[("-", f"the object {step.target} (uid {step.target.uid or 'not pinned'}) is {done}")]]
     if step.verb is Verb.CREATE:
-        made = parsed(step.operations[0].value or "{}") if step.operations else {}
+        made = mask_field((), withheld.display(parsed(step.operations[0].value or "{}"))) if step.operations else {}
         return [[("+", line)] for line in yaml.safe_dump(made, sort_keys=True, width=70).splitlines()]
     if step.verb is Verb.NONE and step.action is not ActionName.GITOPS_PROPOSAL:
         return []
@@ -131,6 +133,8 @@ def _change(change: Change, field: str) -> str:
     field = re.sub(r"^spec\.(template\.spec\.)?", "", field) or "the container"
     if change.after is None:
         return f"removes {field}"
+    if before == after and "[REDACTED:" in after:
+        return f"changes {field}"
     return f"adds {field} {after}" if change.before is None else f"{field} {before} → {after}"
 
 

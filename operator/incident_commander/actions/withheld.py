@@ -1,0 +1,111 @@
+"""References that stand for configuration values in a plan. Pure.
+
+A string becomes ``{"$withheld": [part, ...]}``. Each part is a literal line or ``{"digest", "lines", "salt"}`` for a
+run of lines. A reference is an object where Kubernetes expects a string, so the API server rejects an unresolved one.
+"""
+
+from __future__ import annotations
+
+import hmac
+from collections.abc import Callable, Collection, Iterator
+from difflib import SequenceMatcher
+from typing import Any
+
+from incident_commander.errors import Refusal
+from incident_commander.evidence.redaction.settings import HIDDEN_VALUE
+
+KEY = "$withheld"
+_DIGEST_LENGTH = 32
+
+Reference = dict[str, list[Any]]
+
+
+def is_reference(value: object) -> bool:
+    """Return True if the value is a well-formed reference."""
+    parts = value.get(KEY) if isinstance(value, dict) else None
+    return isinstance(parts, list) and all(isinstance(part, str) or _is_run(part) for part in parts)
+
+
+def _is_run(part: object) -> bool:
+    return isinstance(part, dict) and isinstance(part.get("salt"), str) and isinstance(part.get("lines"), int)
+
+
+def has_references(value: object) -> bool:
+    """Return True if the JSON value contains a reference."""
+    return bool(map_references(value, lambda _: None) != value)
+
+
+def refer_to(text: str, salt: str) -> Reference:
+    """Return a reference to the whole text."""
+    return {KEY: [_describe_run(text.split("\n"), salt)]}
+
+
+def refer_to_shared_lines(text: str, other: str, salt: str) -> Reference | str:
+    """Return the text with references for the lines that ``other`` also has."""
+    lines = text.split("\n")
+    parts: list[Any] = []
+    for change, start, end, _, _ in SequenceMatcher(None, lines, other.split("\n"), autojunk=False).get_opcodes():
+        run = lines[start:end]
+        parts += [_describe_run(run, salt)] if change == "equal" and any(run) else run
+    return text if parts == lines else {KEY: parts}
+
+
+def _describe_run(lines: list[str], salt: str) -> dict[str, object]:
+    digest = hmac.digest(salt.encode(), "\n".join(lines).encode("utf-8", "surrogatepass"), "sha256")
+    return {"digest": digest.hex()[:_DIGEST_LENGTH], "lines": len(lines), "salt": salt}
+
+
+def matches(reference: Any, text: str) -> bool:
+    """Return True if the reference stands for exactly this text."""
+    lines, start = text.split("\n"), 0
+    for part in reference[KEY]:
+        end = start + (1 if isinstance(part, str) else part["lines"])
+        run = lines[start:end]
+        if not (run == [part] if isinstance(part, str) else _describe_run(run, part["salt"]) == part):
+            return False
+        start = end
+    return start == len(lines)
+
+
+def resolve(value: Any, sources: object) -> Any:
+    """Replace references with the matching text in ``sources``, any JSON. Raises ``Refusal`` (``ValueUnavailable``)."""
+    texts = [text.split("\n") for text in set(iter_strings(sources))]
+    return map_references(
+        value, lambda ref: "\n".join(part if isinstance(part, str) else _find_run(part, texts) for part in ref[KEY])
+    )
+
+
+def _find_run(part: dict[str, Any], texts: Collection[list[str]]) -> str:
+    for lines in texts:
+        for start in range(len(lines) - part["lines"] + 1):
+            run = lines[start : start + part["lines"]]
+            if _describe_run(run, part["salt"]) == part:
+                return "\n".join(run)
+    raise Refusal(
+        "ValueUnavailable",
+        "the plan refers to a value that is no longer in the target or its revisions (see spec.revisionHistoryLimit);"
+        " apply the manifest that has it instead",
+    )
+
+
+def display(value: Any) -> Any:
+    """Replace references with redaction markers."""
+    return map_references(value, lambda ref: "\n".join(p if isinstance(p, str) else HIDDEN_VALUE for p in ref[KEY]))
+
+
+def map_references(value: Any, replace: Callable[[Reference], object]) -> Any:
+    """Return the JSON value with each reference replaced."""
+    if is_reference(value):
+        return replace(value)
+    if isinstance(value, dict):
+        return {key: map_references(child, replace) for key, child in value.items()}
+    return [map_references(item, replace) for item in value] if isinstance(value, list) else value
+
+
+def iter_strings(value: object) -> Iterator[str]:
+    """Yield every string value in a JSON value."""
+    if isinstance(value, str):
+        yield value
+    elif isinstance(value, dict | list):
+        for child in value.values() if isinstance(value, dict) else value:
+            yield from iter_strings(child)

@@ -1,0 +1,115 @@
+"""Keeps configuration values out of plans. Pure.
+
+A value is replaced with a reference (``withheld``) if the executor can read it again: from a revision of the workload,
+from a Job's CronJob, or from the part of the target that the step leaves unchanged.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from typing import Any, TypeVar
+
+import jsonpointer
+
+from incident_commander.actions import withheld
+from incident_commander.actions.fields import decode, encode, pointer
+from incident_commander.api.plan import FieldValue, Operation, Step, Undo
+from incident_commander.errors import Refusal
+from incident_commander.evidence import fields
+from incident_commander.evidence.redaction.settings import find_opaque_tokens, mask_field
+from incident_commander.ports import Object
+
+_Field = TypeVar("_Field", FieldValue, Operation)
+_TEMPLATE = pointer("spec", "template")
+
+
+def protect_step(step: Step, target: Object) -> Step:
+    """Return the step as a plan stores it. Raises ``Refusal`` (``LooksLikeSecret``) if it would expose a credential."""
+    protected = withhold_values(step)
+    if step.target.kind in ("ConfigMap", "CronJob"):
+        _refuse_opaque_literals(protected)
+    if reason := _find_undo_obstacle(step, protected, target):
+        return protected.model_copy(update={"undo": Undo(possible=False, reason=reason)})
+    return protected
+
+
+def withhold_values(step: Step) -> Step:
+    """Replace values that are not clearly harmless with references. A step that has references is returned as is."""
+    if has_withheld_values(step):
+        return step
+    before = {field.path: decode(field.value) for field in step.pre_image}
+    after = {operation.path: decode(operation.value) for operation in step.operations}
+    undo = [_withhold(step, operation, after) for operation in step.undo.operations]
+    return step.model_copy(
+        update={
+            "operations": [_withhold(step, operation, before) for operation in step.operations],
+            "pre_image": [_withhold(step, field, after) for field in step.pre_image],
+            "undo": step.undo.model_copy(update={"operations": undo}),
+        }
+    )
+
+
+def has_withheld_values(step: Step) -> bool:
+    """Return True if the step's operations or pre-image contain a reference."""
+    return any(f'{{"{withheld.KEY}":' in (field.value or "") for field in _list_fields(step))
+
+
+def _list_fields(step: Step) -> list[FieldValue | Operation]:
+    return [*step.operations, *step.pre_image]
+
+
+def _withhold(step: Step, field: _Field, opposite: dict[str, object]) -> _Field:
+    """``opposite`` has, by path, the target's content at the time when this field would be written."""
+    if field.value is None:
+        return field
+    salt = hashlib.sha256((step.target.uid or str(step.target)).encode()).hexdigest()[:8]
+    other = opposite.get(field.path)
+    has_source = not field.path or field.path.startswith(_TEMPLATE)
+
+    def refer(text: str, _: str) -> object:
+        if text == step.parameters.get("value"):
+            return text
+        if has_source or text in withheld.iter_strings(other):
+            return withheld.refer_to(text, salt)
+        return withheld.refer_to_shared_lines(text, other, salt) if isinstance(other, str) else text
+
+    value = decode(field.value)
+    masked = mask_field(_name_path(step, field.path), value, refer)
+    return field if masked == value else field.model_copy(update={"value": encode(masked, field.path)})
+
+
+def _name_path(step: Step, path: str) -> list[str]:
+    """Split a JSON Pointer, replacing list indexes with the item names that the pre-image pins."""
+    pins = {field.path: field.value for field in step.pre_image}
+    parts = [jsonpointer.unescape(part) for part in path.split("/")[1:]]
+    names = (pins.get(pointer(*parts[: index + 1], "name")) for index in range(len(parts)))
+    return [str(decode(name)) if name and part.isdigit() else part for part, name in zip(parts, names, strict=True)]
+
+
+def _refuse_opaque_literals(step: Step) -> None:
+    def check(text: str, _: str) -> None:
+        if find_opaque_tokens(text):
+            raise Refusal(
+                "LooksLikeSecret",
+                f"a changed value of {step.target} looks like a credential and cannot be stored in a plan;"
+                " revert it manually",
+            )
+
+    for field in _list_fields(step):
+        mask_field(_name_path(step, field.path), withheld.display(decode(field.value)), check)
+
+
+def _find_undo_obstacle(literal: Step, protected: Step, target: Object) -> str:
+    """Explain why the values that the undo needs will be gone after the step. Empty if they remain readable."""
+    needed: list[Any] = [decode(operation.value) for operation in protected.undo.operations]
+    if not withheld.has_references(needed):
+        return ""
+    owners = {fields.text(owner, "kind") for owner in fields.items(target, "metadata", "ownerReferences")}
+    if literal.target.kind == "Job" and "CronJob" not in owners:
+        return "plans do not store the Job's configuration values; recreate it from its manifest"
+    if fields.integer(target, "spec", "revisionHistoryLimit") == 0:
+        try:
+            withheld.resolve(needed, [decode(operation.value) for operation in literal.operations])
+        except Refusal:
+            return "spec.revisionHistoryLimit is 0, so no revision retains the current configuration values"
+    return ""

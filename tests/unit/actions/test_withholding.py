@@ -1,0 +1,83 @@
+"""Plans refer to configuration values, and the references resolve to the original text."""
+
+from typing import Any
+
+import pytest
+
+from incident_commander.actions.fields import changes, decode, stands
+from incident_commander.actions.objects import make, owned_by, remove
+from incident_commander.actions.value_sources import restore_step, restore_values
+from incident_commander.actions.withholding import protect_step
+from incident_commander.actions.write import address
+from incident_commander.api import kinds
+from incident_commander.api.plan import ActionName, Risk, Step, Undo, Verb
+from incident_commander.errors import Refusal
+from incident_commander.evidence.evidence import target_of
+from incident_commander.ports import Object
+from incident_rehearsal.world import World
+
+FILE = "magic swordfish\nworkers {}\nlisten 80\n"
+CONTAINER = {"name": "app", "image": "app:1", "env": [{"name": "MAGIC", "value": "swordfish"}]}
+SPEC = {"template": {"spec": {"restartPolicy": "Never", "containers": [CONTAINER]}}}
+
+
+def build_step(target: Object, values: dict[str, Any]) -> Step:
+    patch = changes(target, values)
+    return Step(
+        name="fix",
+        action=ActionName.REVERT_CHANGE,
+        target=target_of(target),
+        verb=Verb.PATCH,
+        operations=patch.operations,
+        pre_image=patch.pre_image,
+        undo=Undo(possible=True, operations=patch.undo),
+        risk=Risk.LOW,
+    )
+
+
+@pytest.fixture
+def world() -> World:
+    world = World(1)
+    world.add_namespace("shop")
+    world.set_config("shop", "app", {"app.conf": FILE.format("fuor")})
+    return world
+
+
+async def test_a_config_revert_stores_only_the_changed_lines(world: World) -> None:
+    config = world.api.get(kinds.CONFIG_MAP, "shop", "app")
+    literal = build_step(config, {"/data/app.conf": FILE.format(4)})
+    step = protect_step(literal, config)
+    assert "swordfish" not in step.model_dump_json()
+    assert stands(config, step.pre_image[0])
+    for edited in (FILE.format(4), FILE.format("fuor") + "\n", FILE.format("fuor").replace("sword", "cat")):
+        assert not stands({"data": {"app.conf": edited}}, step.pre_image[0])
+    assert (await restore_step(world.cluster("ann"), step)).operations == literal.operations
+
+
+def test_a_changed_line_with_a_generated_token_is_refused(world: World) -> None:
+    config = world.api.get(kinds.CONFIG_MAP, "shop", "app")
+    with pytest.raises(Refusal) as refusal:
+        protect_step(build_step(config, {"/data/app.conf": FILE.format("Zq81hunter2")}), config)
+    assert refusal.value.reason == "LooksLikeSecret"
+
+
+@pytest.mark.parametrize("limit", [0, 1])
+def test_undo_needs_a_retained_revision(limit: int) -> None:
+    web = kinds.DEPLOYMENT.body(metadata={"name": "web"}, spec={**SPEC, "revisionHistoryLimit": limit})
+    step = build_step(web, {"/spec/template/spec/containers/0/env/0/value": "catfish"})
+    assert protect_step(step, web).undo.possible is bool(limit)
+
+
+async def test_a_deleted_job_gets_its_values_from_its_cron_job(world: World) -> None:
+    spec = {"schedule": "0 0 * * *", "jobTemplate": {"spec": SPEC}}
+    world.apply(kinds.CRON_JOB, "shop", {"metadata": {"name": "nightly"}, "spec": spec})
+    owners = owned_by(world.api.get(kinds.CRON_JOB, "shop", "nightly"))
+    job = kinds.JOB.body(metadata={"name": "run", "namespace": "shop", "ownerReferences": owners}, spec=SPEC)
+    deletion = {"operations": [remove()], "undo": Undo(possible=True, operations=[make(job)])}
+    literal = build_step(job, {}).model_copy(update=deletion)
+    step = protect_step(literal, job)
+    assert "swordfish" not in step.model_dump_json()
+    assert (
+        await restore_values(world.cluster("ann"), address(step.target), decode(step.undo.operations[0].value)) == job
+    )
+    assert not protect_step(literal, {**job, "metadata": {"name": "run"}}).undo.possible
