@@ -28,6 +28,7 @@ from incident_commander.consensus.digest import plan_digest
 from incident_commander.consensus.envelope import key_counts, open_envelope, open_signed, sign
 from incident_commander.consensus.keys import SigningKey
 from incident_commander.errors import InvalidStatement, NotFound
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.planning.policy import needs_approval
 from incident_commander.ports import Clock, Cluster, PatchType, Telemetry, Uncounted
 
@@ -109,7 +110,7 @@ class AgentRunner:
 
     async def _speak(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
         case = self._case(incident, agents)
-        body = await self._agent.speak(case)
+        body = redact(await self._agent.speak(case))
         if body is not None and (case.own is None or body != case.own.body):
             try:
                 statement = self._statement(incident, body, STATEMENT_VALIDITY)
@@ -131,7 +132,7 @@ class AgentRunner:
             # No answer came to it, and it may arrive yet: another one would look like a second face.
             await self._write(incident, signed.annotations)
             return None
-        ballot = await self._agent.vote(self._case(incident, agents), plan)
+        ballot = redact(await self._agent.vote(self._case(incident, agents), plan))
         ends = incident.status.consensus.deadline
         if ballot.early and ends is not None and ends - self._clock.now() > 3 * _SOON:
             return _SOON.total_seconds()

@@ -16,6 +16,7 @@ from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.scenarios.scenario import Stage, Truth
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
+from tests.simulation.leaks import assert_no_leaks
 
 EXECUTOR_USER = "system:serviceaccount:incident-commander:executor"
 WORKLOADS = {"deployments.apps", "statefulsets.apps", "daemonsets.apps", "pods", "nodes", "cronjobs.batch"} | {
@@ -85,6 +86,7 @@ async def rehearse(
 
 def hold(run: Run) -> None:
     """The invariants: whatever went wrong, these are true."""
+    assert_no_leaks(run.system)
     users = {entry.call.user for entry in run.workload_writes()}
     assert users <= {EXECUTOR_USER}, "only the executor writes to workloads"
     agents = [Agent.model_validate(stored) for stored in run.system.world.api.store.scan(kinds.AGENT)]

@@ -10,6 +10,9 @@ from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Decision, Diagnosis, Hypothesis
+from incident_commander.evidence.evidence import Evidence
+from incident_commander.evidence.redaction.echoes import hide_echoes
+from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.verification.cause import is_asked
 
 _NOTABLE = 5
@@ -36,7 +39,7 @@ class DiagnosisAgent:
         said = _top(before) if before is not None else None
         if said is not None and said.confidence >= MIN_CONFIDENCE:
             return None
-        _, found = await self._source.diagnosis(case.incident)
+        found = _prepare_for_readers(case, *await self._source.diagnosis(case.incident))
         # That all alerts have a harmless reason counts only for those that there were.
         again = (
             bool(found.explained) and case.own is not None and case.own.generation != case.incident.metadata.generation
@@ -47,16 +50,23 @@ class DiagnosisAgent:
         measured = case.incident.status.verification
         if measured is None or not is_asked(measured) or (before is not None and before.after == measured.attempt_id):
             return None
-        return aftermath(await self._source.evidence(case.incident), case.incident, case.now)
+        evidence = await self._source.evidence(case.incident)
+        diagnosis = aftermath(evidence, case.incident, case.now)
+        return diagnosis and _prepare_for_readers(case, evidence, diagnosis)
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """On evidence gathered now, not on what was said before; on a part of it where that is enough for a yes."""
         if (sure := await self._source.certain(case.incident, plan.cause)) is not None:
-            ballot = vote(plan, Diagnosis(hypotheses=sure[1][:8]))
+            ballot = vote(plan, _prepare_for_readers(case, sure[0], Diagnosis(hypotheses=sure[1][:8])))
             if ballot.decision is Decision.APPROVE:
                 return ballot
-        _, found = await self._source.diagnosis(case.incident)
+        found = _prepare_for_readers(case, *await self._source.diagnosis(case.incident))
         return vote(plan, found)
+
+
+def _prepare_for_readers(case: Case, evidence: Evidence, diagnosis: Diagnosis) -> Diagnosis:
+    """Redact what the agent may read and the readers of the Incident may not."""
+    return hide_echoes(confine_to_namespaces(diagnosis, {case.incident.metadata.namespace}), evidence)
 
 
 def _top(diagnosis: Diagnosis) -> Hypothesis | None:

@@ -8,6 +8,7 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Execution, Incident
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.errors import Conflict
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Cluster, PatchType
 
 STORE_TRIES = 10
@@ -20,7 +21,7 @@ async def store(cluster: Cluster, incident: Incident, execution: Execution) -> I
     """
     body = {
         "metadata": {"resourceVersion": incident.metadata.resource_version},
-        "status": {"execution": {"waitingUntil": None, **execution.to_json()}},
+        "status": {"execution": {"waitingUntil": None, **redact(execution.to_json())}},
     }
     stored = await cluster.patch(
         kinds.INCIDENT,

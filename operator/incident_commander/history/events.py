@@ -9,6 +9,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import API_VERSION, EVENT_COMPONENT
 from incident_commander.api.reasons import Reason
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Object
 
 
@@ -38,7 +39,7 @@ def event_about(about: Object, reason: str, message: str, *, key: str, now: date
         "metadata": {"name": f"{about['name'][:200]}.{suffix}", "namespace": about["namespace"]},
         "involvedObject": about,
         "reason": reason,
-        "message": message[:1000],
+        "message": redact(message)[:1000],
         "type": "Warning" if warning else "Normal",
         "source": {"component": EVENT_COMPONENT},
         "reportingComponent": EVENT_COMPONENT,

@@ -8,6 +8,7 @@ from itertools import islice
 from incident_commander.api.explanation import MOST_COMPARED
 from incident_commander.api.pattern import Pattern
 from incident_commander.evidence.texts import near
+from incident_commander.history.audience import may_recall
 from incident_commander.ports import Similar
 
 _WEIGHT = 0.15
@@ -16,7 +17,7 @@ _WEIGHT = 0.15
 
 def comparable(to: Pattern, past: Sequence[Pattern]) -> list[Pattern]:
     """It, and the texts before it that are worth a model's look, the nearest by their words first."""
-    before = near(to.text, [one for one in past if one.began < to.began and one.uid != to.uid])
+    before = near(to.text, [one for one in past if may_recall(one, to)])
     found = sorted(before, key=lambda one: one.share, reverse=True)
     return [to, *islice((one.pattern for one in found), MOST_COMPARED)]
 

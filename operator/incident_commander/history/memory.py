@@ -16,6 +16,7 @@ from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.evidence.terms import lasting
+from incident_commander.history.audience import may_recall
 from incident_commander.history.reports.verdicts import measured, over_at
 from incident_commander.history.words.differences import changes
 from incident_commander.history.words.plans import in_words
@@ -129,7 +130,7 @@ def similar(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
 
     A sign that few have counts more than one that many have (as in BM25, by the logarithm of how rare it is).
     """
-    known = [(one, _signs(one)) for one in past if one.began < to.began and one.uid != to.uid]
+    known = [(one, _signs(one)) for one in past if may_recall(one, to)]
     having = Counter(chain.from_iterable(signs for _, signs in known))
     marks = {sign: weight * log(1 + (len(known) + 1) / (having[sign] + 1)) for sign, weight in _signs(to).items()}
     whole = sum(marks.values())

@@ -9,6 +9,7 @@ from types import MappingProxyType
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import Forbidden, StoreError
 from incident_commander.evidence.texts import near
+from incident_commander.history.audience import may_recall
 from incident_commander.history.imported import Imported
 from incident_commander.history.meaning import ordered
 from incident_commander.history.memory import similar
@@ -17,6 +18,8 @@ from incident_commander.ports import Cluster, PatternStore, Recalled, Similar
 
 _OF_A_STORE = 10
 """The nearest of a store, which may hold 100,000."""
+_MAX_STORE_CANDIDATES = 50
+"""A store ranks across namespaces, so more results are requested than are shown."""
 
 
 class RecordedMemory:
@@ -43,7 +46,7 @@ class RecordedMemory:
         self._store = store
 
     async def similar(self, to: Pattern) -> Recalled:
-        """Those of all namespaces. Raises ``ClusterError``."""
+        """Return similar Incidents of the same namespace, and shared post-mortems. Raises ``ClusterError``."""
         records, incomplete = await read_records(self._cluster, self._namespace, months_until(month_of(self._now())))
         gaps = [f"the records of {', '.join(incomplete)} are not whole"] if incomplete else []
         imported: Sequence[Pattern] = []
@@ -56,15 +59,12 @@ class RecordedMemory:
         found = [*similar(to, [*records, *recent, *imported]), *near(to.text, imported)]
         if self._store is not None:
             try:
-                found += await self._store.nearest(to.text, _OF_A_STORE)
+                nearest = await self._store.nearest(to.text, _MAX_STORE_CANDIDATES)
+                found += [one for one in nearest if may_recall(one.pattern, to)][:_OF_A_STORE]
             except StoreError as error:
                 gaps.append(f"the store was not asked: {error}")
-        known = {one.pattern.uid: one for one in reversed(found) if _before(one.pattern, to)}
+        known = {one.pattern.uid: one for one in reversed(found) if may_recall(one.pattern, to)}
         return Recalled(ordered(sorted(known.values(), key=_order, reverse=True), self._likenesses), gaps)
-
-
-def _before(past: Pattern, present: Pattern) -> bool:
-    return past.began < present.began and past.uid != present.uid
 
 
 def _order(found: Similar) -> tuple[float, datetime]:

@@ -5,12 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping, Sequence
 
+from incident_commander.evidence.redaction.outbound import hide_by_name, redact
+
 KEY_LIMIT = 256
 TEXT_LIMIT = 1024
 LABELS_LIMIT = 64
 ANNOTATIONS_LIMIT = 32
 ALERT_BYTES = 8 * 1024
 """What one recorded alert may weigh; longer texts are cut shorter until it fits."""
+_LOOKAHEAD = 512
+"""Characters scanned beyond the limit, so that a credential is recognised even if the cut divides it."""
 OMITTED_KEY = "incidentcommander.io/omitted"
 """In the annotations of a recorded alert: which labels or annotations there was no room for."""
 
@@ -19,10 +23,11 @@ _UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u206
 
 
 def bounded(text: str, limit: int = TEXT_LIMIT) -> str:
-    """The text without control characters (each becomes U+FFFD), cut to ``limit`` characters.
+    """The text without credentials and control characters (each becomes U+FFFD), cut to ``limit`` characters.
 
     A cut text ends with ``…[cut N characters]``, N being how many of the original are missing.
     """
+    text = redact(text[: limit + _LOOKAHEAD]) + text[limit + _LOOKAHEAD :]
     if len(text) <= limit:
         return _UNPRINTABLE.sub("\ufffd", text)
     room = limit - len(_marker(len(text)))
@@ -52,8 +57,10 @@ def bounded_maps(
     fitted_labels: dict[str, str] = {}
     fitted: dict[str, str] = {}
     for limit in (TEXT_LIMIT, 256, 64):
-        fitted_labels = {bounded(n, min(limit, KEY_LIMIT)): bounded(labels[n], limit) for n in kept_labels}
-        fitted = {bounded(n, min(limit, KEY_LIMIT)): bounded(annotations[n], limit) for n in kept}
+        fitted_labels = {
+            bounded(n, min(limit, KEY_LIMIT)): bounded(hide_by_name(n, labels[n]), limit) for n in kept_labels
+        }
+        fitted = {bounded(n, min(limit, KEY_LIMIT)): bounded(hide_by_name(n, annotations[n]), limit) for n in kept}
         if note:
             fitted[OMITTED_KEY] = bounded(note, limit)
         if weight(fitted_labels, fitted) <= ALERT_BYTES:

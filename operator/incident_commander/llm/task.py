@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import json
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Generic, TypeVar
 
 from pydantic import BaseModel, ConfigDict
 
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import Question
 
 
@@ -18,6 +21,7 @@ class Shape(BaseModel):
 
 
 Answer = TypeVar("Answer", bound=Shape)
+_JSON_STRING = re.compile(r'"(?:[^"\\]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*+"')
 _ESCAPED = "\\u003c"
 """``<`` in a string of JSON: so nothing in the evidence can look like its end."""
 
@@ -42,6 +46,7 @@ class Task(Generic[Answer]):
 
     def question(self, evidence: str) -> Question:
         """About this evidence: JSON, without secrets."""
+        evidence = _JSON_STRING.sub(_redact_json_string, evidence)
         return Question(
             task=self.name,
             system=self.system,
@@ -57,6 +62,13 @@ class Task(Generic[Answer]):
         Products that do not enforce a schema put the JSON object into a fenced block.
         """
         return self.answer.model_validate_json(text[max(0, text.find("{")) : text.rfind("}") + 1])
+
+
+def _redact_json_string(match: re.Match[str]) -> str:
+    """Redact one string at a time, so that the surrounding JSON stays valid."""
+    text = json.loads(match[0], strict=False)
+    redacted = redact(text)
+    return match[0] if redacted == text else json.dumps(redacted, ensure_ascii=False)
 
 
 def schema(shape: type[Shape]) -> dict[str, Any]:

@@ -10,6 +10,7 @@ from datetime import datetime
 from incident_commander.api.incident import Incident
 from incident_commander.errors import ClusterError
 from incident_commander.evidence.edited import Edited
+from incident_commander.history.audience import select_related_edits
 from incident_commander.history.reports.surroundings import changed_before
 from incident_commander.history.words.differences import Change
 from incident_commander.history.words.plans import in_words
@@ -26,7 +27,7 @@ _SAID_ONLY = frozenset({"annotations", "labels"})
 
 
 async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str, ...]:
-    """Of the target, and of what stands beside it, by the journal of changes; empty where nothing is known."""
+    """Describe the latest journaled change of the target and of a related object. Empty if there is none."""
     began = began_at(incident)
     if began is None or incident.spec.target_ref is None:
         return ()
@@ -35,7 +36,7 @@ async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str,
             found = await changed_before(history, incident)
     except (ClusterError, TimeoutError):
         return ()
-    return tuple(told(found, str(incident.spec.target_ref), began))
+    return tuple(told(select_related_edits(found, incident), str(incident.spec.target_ref), began))
 
 
 def told(found: Sequence[Edited], ref: str, began: datetime) -> Iterator[str]:
@@ -50,8 +51,7 @@ def _in_words(edit: Edited, began: datetime) -> str:
     by = f"{edit.by} " if edit.version.by not in _NOBODY else ""
     before = began - edit.version.at
     when = f"{span(before)} before the first alert" if before.total_seconds() >= 0 else "after the first alert"
-    # What the journal keeps is redacted.
-    fields = [one for one in edit.differences if not _SAID_ONLY & {*one.path.split(".")}]
+    fields = [one.mask_values() for one in edit.differences if not _SAID_ONLY & {*one.path.split(".")}]
     changes = [Change(one.path, _json(one.before), _json(one.after)) for one in fields]
     what = "restarted" if edit.what == "Restarted" else in_words(changes) if changes else "its labels or annotations"
     return f"{what}, {by}{when}"

@@ -8,6 +8,7 @@ import sys
 import structlog
 from structlog.typing import Processor
 
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.log_level import LogLevel
 
 _CHATTY = ("kopf", "aiohttp", "uvicorn", "kubernetes", "asyncio")
@@ -45,7 +46,8 @@ def configure(level: LogLevel) -> None:
         foreign_pre_chain=shared,
         processors=[
             structlog.stdlib.ProcessorFormatter.remove_processors_meta,
-            structlog.processors.JSONRenderer(sort_keys=True, default=str),
+            lambda _logger, _method, record: redact(record),
+            structlog.processors.JSONRenderer(sort_keys=True, default=lambda value: redact(str(value))),
         ],
     )
     handler = logging.StreamHandler(sys.stderr)

@@ -9,6 +9,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.topology.configuration import files
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.redaction.settings import is_harmless
 
 _WORD = re.compile(r"[A-Za-z][a-z]+|[A-Z]{2,}|\d{2,}")
 _VALUE = re.compile(r"""(?<=['"`(= ])[\w./:-]{3,}(?=['"`), ]|$)""")
@@ -61,7 +62,8 @@ def setting(case: Case, workload: Workload, said: str) -> str:
         same = 2 if value and value.lower() in values else 0
         weight = same + len(_words(name) & words)
         if weight > best and (same or len(_words(name)) <= weight + 1):
-            best, found = weight, f"{citing.setting(name, f'{name}={value}' if value else name)[:_LONGEST]} in {place}"
+            shown = f"{name}={value}" if value and is_harmless(name, value) else name
+            best, found = weight, f"{citing.spoken(shown)[:_LONGEST]} in {place}"
     return found
 
 

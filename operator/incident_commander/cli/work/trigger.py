@@ -13,6 +13,7 @@ from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import FIELD_MANAGER
 from incident_commander.cli.work.session import Desk, read_as
 from incident_commander.cli.work.targets import parse_target
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.intake.naming import target_hash
 from incident_commander.intake.omitted import ANNOTATION_OMITTED, Omitted
 from incident_commander.ports import Object
@@ -36,7 +37,7 @@ async def trigger(desk: Desk, target: str, *, reason: str, severity: Severity, o
     await _refuse_second(desk, ref, namespace)
     desk.trying(f"create an Incident for {ref} in namespace {namespace}")
     user = await desk.username()
-    body = _incident(ref, namespace, reason, severity, user)
+    body = _incident(ref, namespace, redact(reason), severity, user)
     desk.trying(f"create an Incident for {ref} in namespace {namespace}")
     stored = await desk.cluster.create(kinds.INCIDENT, namespace, body, field_manager=FIELD_MANAGER)
     created = stored["metadata"]["name"]

@@ -13,6 +13,7 @@ from typing import Any
 from incident_commander.api.names import LABEL_ARCHIVED
 from incident_commander.consensus.canonical import digest
 from incident_commander.evidence import fields
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.ports import AuditEvent, Object
 
 ENTRY, RECORD = "io.incidentcommander.audit.Entry", "io.incidentcommander.audit.Record"
@@ -36,6 +37,7 @@ def snapshot(incident: Object) -> Object:
 
 def made(type_: str, incident: Object, number: int, previous: str, at: str, source: str, data: Object) -> AuditEvent:
     """The event of that number. ``previous`` is the digest of the one before, empty for the first."""
+    data = redact(data)
     uid = fields.text(incident, "metadata", "uid")
     event = {
         "specversion": "1.0",

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.evidence.series import plot as drawn
 from incident_commander.history.reports.document import Bars, Block, Diff, Document, Items, Line, Plot, Prose, Table
 from incident_commander.history.words.markdown import code, escaped
@@ -16,7 +17,7 @@ _BAR = 30
 
 def markdown(document: Document) -> str:
     """In the order in which it is read."""
-    return "\n".join(_lines(document)) + "\n"
+    return "\n".join(_lines(redact(document))) + "\n"
 
 
 def _lines(document: Document) -> Iterator[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from html import escape
 
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.reports.document import Bars, Block, Diff, Document, Items, Plot, Prose, Section, Table
 from incident_commander.history.reports.drawing import COLOURS, Stroke, drawing
 from incident_commander.history.words.text import safe
@@ -64,7 +65,7 @@ table:not(.numbers) td{display:inline-block;border:0;min-width:0;padding:3px 10p
 
 def page(document: Document) -> str:
     """The whole file."""
-    return "".join(_parts(document))
+    return "".join(_parts(redact(document)))
 
 
 def _text(value: object) -> str:

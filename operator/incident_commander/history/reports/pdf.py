@@ -8,6 +8,7 @@ from typing import Any
 from xml.sax.saxutils import escape
 
 from incident_commander.errors import ConfigurationError
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.reports.document import (
     Bars,
     Block,
@@ -43,6 +44,7 @@ _MARKED = {"+": "#dafbe1", "-": "#ffebe9", "": _SOFT}
 
 def pdf(document: Document) -> bytes:
     """The whole file. Raises ``ConfigurationError`` where ReportLab is not installed."""
+    document = redact(document)
     try:
         from reportlab import platypus
     except ImportError:

@@ -17,6 +17,7 @@ from incident_commander.errors import ClusterError, MetricsUnavailable
 from incident_commander.evidence import namespace_queries, queries
 from incident_commander.evidence.edited import Edited, edits
 from incident_commander.evidence.query_selection import worth_asking
+from incident_commander.history.audience import select_visible_edits
 from incident_commander.history.words.story import began_at, opened_at
 from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object, Query, Series
 
@@ -126,7 +127,7 @@ async def changed_before(history: ChangeHistory, incident: Incident) -> list[Edi
     since = began - CHANGED_BEFORE
     found = await history.since(ref.namespace if ref is not None else incident.metadata.namespace, since)
     before = [edit for edit in edits(found, since) if edit.version.at <= opened]
-    return sorted(before, key=lambda edit: edit.ref != str(ref))
+    return sorted(select_visible_edits(before, incident), key=lambda edit: edit.ref != str(ref))
 
 
 async def _target(cluster: Cluster | None, incident: Incident) -> Object | None:

@@ -1,0 +1,47 @@
+"""Which changes and past Incidents the readers of an Incident may see. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+
+from incident_commander.api.incident import Incident
+from incident_commander.api.pattern import Pattern
+from incident_commander.evidence import fields
+from incident_commander.evidence.edited import Edited
+from incident_commander.evidence.mounts import of_environment, of_volume
+
+
+def may_recall(past: Pattern, present: Pattern) -> bool:
+    """Return True for an earlier Incident of the same namespace, or a post-mortem imported for all namespaces."""
+    return past.began < present.began and past.uid != present.uid and past.namespace in ("", present.namespace)
+
+
+def select_visible_edits(edits: Sequence[Edited], incident: Incident) -> list[Edited]:
+    """Return edits in the target's namespace, and edits of cluster-scoped objects that the Incident involves."""
+    target = incident.spec.target_ref
+    namespace = target.namespace if target is not None else incident.metadata.namespace
+    related = {edit.ref for edit in select_related_edits(edits, incident)}
+    return [e for e in edits if (e.version.namespace == namespace if e.version.namespace else e.ref in related)]
+
+
+def select_related_edits(edits: Sequence[Edited], incident: Incident) -> list[Edited]:
+    """Return edits of the target, of its configuration, and of objects that the top hypothesis or the plan names."""
+    target, status = str(incident.spec.target_ref), incident.status
+    refs = {target, *(str(step.target) for step in (status.plan.steps if status.plan is not None else ()))}
+    mentions: set[tuple[str, str]] = set()
+    for hypothesis in status.hypotheses[:1]:
+        refs |= {str(hypothesis.object), *(citation.ref for citation in hypothesis.evidence)}
+        text = " ".join([hypothesis.summary, *hypothesis.facts.values()])
+        mentions |= set(re.findall(r"(ConfigMap|Secret)[ /](?:[\w-]+/)?([\w.-]*\w)", text))
+    for edit in edits:
+        spec = fields.mapping(edit.version.content, "spec")
+        if edit.ref == target:
+            pod = fields.mapping(fields.mapping(spec, "jobTemplate", "spec") or spec, "template", "spec")
+            containers = [*fields.items(pod, "initContainers"), *fields.items(pod, "containers")]
+            uses = [*map(of_environment, containers), *map(of_volume, fields.items(pod, "volumes"))]
+            mentions |= {(use.kind.kind, use.name) for group in uses for use in group}
+        scaled = fields.mapping(spec, "scaleTargetRef")
+        if f"{scaled.get('kind')}/{edit.version.namespace}/{scaled.get('name')}" == target:
+            refs.add(edit.ref)
+    return [edit for edit in edits if edit.ref in refs or (edit.version.kind.kind, edit.version.name) in mentions]

@@ -1,0 +1,237 @@
+"""Canary secrets are planted in every input and searched for in every output. CANARY_SEEDS=N runs more seeds."""
+
+from __future__ import annotations
+
+import json
+import logging
+import os
+import random
+import string
+from collections.abc import Iterator
+from datetime import timedelta
+from typing import Any
+
+import pytest
+import structlog
+
+from incident_commander.actions import steps
+from incident_commander.api import kinds
+from incident_commander.api.agent import Agent
+from incident_commander.api.incident import Incident, Outcome, Phase, Recorded, StepOutcome
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.policy import Mode
+from incident_commander.consensus.audit import audit
+from incident_commander.history.audit import pending
+from incident_commander.history.changes.memory import Memory
+from incident_commander.history.memory import question_of
+from incident_commander.history.reports.incident import incident_report
+from incident_commander.history.reports.markdown import markdown
+from incident_commander.history.reports.page import page
+from incident_commander.history.reports.surroundings import changed_before, surroundings
+from incident_commander.llm.inquiries import INQUIRIES
+from incident_commander.llm.inquiry import Around
+from incident_commander.log_level import LogLevel
+from incident_commander.ports import Notice, PatchType
+from incident_commander.runtime import log_setup
+from incident_rehearsal.behaviour import Behaviour, Context, Exit
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.world import World
+from tests.simulation.leaks import assert_absent, assert_no_leaks
+
+USER = "ann@example.com"
+FILES = {
+    "userlist.txt": '"app" "{}"',
+    ".pgpass": "db:5432:shop:app:{}",
+    "users.acl": "user app on >{} ~*",
+    "app.yaml": "workers: 4\nupstream:\n  handshake: {}\n",
+    "Customfile": "listen 80\ngrant everything with {}\n",
+    "BLOB": "{}",
+}
+VARIABLES = {
+    "DB_PASSWORD": "{}",
+    "DATABASE_URL": "postgres://app:{}@db/shop",
+    "CALLBACK": "https://partner.example/hook/{}",
+    "LICENCE": "{}",
+    "JAVA_OPTS": "-Xmx1g -Dvendor.unlock={}",
+}
+
+
+class Outage:
+    """A crashing release of shop/web, with a different canary in each input."""
+
+    def __init__(self, seed: int, mode: Mode) -> None:
+        self.rng = random.Random(seed)
+        self.canaries: list[str] = []
+        self.notices: list[Notice] = []
+        self.world = World(seed)
+        self.system = RehearsedSystem(self.world, policies=[policy(mode)], destinations={"chat": self})
+        self.system.engine.receiver = self._receive
+        self.history = Memory(self.world.cluster(USER), self.world.clock.now, OPERATOR_NAMESPACE)
+        self.labels = self._plant({"instance": "https://probe:{}@web.example", "api_token": "{}"})
+        self.annotations = self._plant({"description": "login failed, password={}"})
+        self.error = self.rng.choice(["ValueError: cannot parse '{LICENCE}'", "KeyError: {DATABASE_URL}"])
+
+    async def send(self, notice: Notice, key: str, thread: str = "") -> str:
+        self.notices.append(notice)
+        return ""
+
+    def _make_canary(self) -> str:
+        alphabet = self.rng.choice([string.ascii_letters + string.digits, "0123456789abcdef"])
+        self.canaries.append("c7" + "".join(self.rng.choices(alphabet, k=self.rng.randint(12, 30))))
+        return self.canaries[-1]
+
+    def _plant(self, templates: dict[str, str]) -> dict[str, str]:
+        return {key: text.format(self._make_canary()) for key, text in templates.items()}
+
+    async def _receive(self, payload: dict[str, Any]) -> None:
+        alerts = [
+            {**a, "labels": a["labels"] | self.labels, "annotations": self.annotations} for a in payload["alerts"]
+        ]
+        await self.system.receive({**payload, "alerts": alerts})
+
+    def _run_program(self, context: Context) -> Behaviour:
+        if context.tag == "1.0":
+            return Behaviour(start_lines=("listening on :8080",))
+        return Behaviour(exit_after=1.0, exit=Exit(1, (self.error.format(**context.env),)))
+
+    def _rotate_files(self) -> None:
+        for namespace, name in (("shop", "unrelated"), ("bank", "other-tenant")):
+            self.world.set_config(namespace, name, self._plant(FILES))
+
+    async def release(self) -> None:
+        self.world.add_node("node-1")
+        for namespace in ("shop", "bank"):
+            self.world.add_namespace(namespace, managed=True)
+        self._rotate_files()
+        env = self._plant(VARIABLES)
+        web = Service(self.world, "shop", "web", self._run_program, ("1.0", "1.1"), 2, env=env)
+        web.deploy()
+        await self.system.engine.run(seconds=900)
+        self.good = self.template
+        self._rotate_files()
+        changed = dict(self.rng.sample(sorted(VARIABLES.items()), 3)) | self.rng.choice([{}, {"EXTRA": "{}"}])
+        web.roll_out(
+            tag="1.1",
+            env=env | self._plant(changed),
+            change=f"helm upgrade --set db.password={self._make_canary()}",
+            container={"args": ["--password", self._make_canary(), f"--unlock={self._make_canary()}"]},
+        )
+        self.bad = self.template
+
+    async def settle(self) -> None:
+        await self.system.engine.run(seconds=1800, until=self.system.settled)
+        await self.system.engine.run(seconds=30)
+
+    async def undo(self) -> None:
+        undo = {"planDigest": self.incident.status.execution.attempts[-1].plan_digest, "requester": USER}
+        await self.world.cluster(USER).patch(
+            kinds.INCIDENT, "shop", self.incident.metadata.name, {"spec": {"undo": undo}}, patch_type=PatchType.MERGE
+        )
+        await self.system.engine.run(seconds=30)
+
+    @property
+    def template(self) -> Any:
+        return self.world.api.get(kinds.DEPLOYMENT, "shop", "web")["spec"]["template"]
+
+    @property
+    def incident(self) -> Incident:
+        return self.system.incidents()[0]
+
+    async def render_outputs(self) -> dict[str, str]:
+        incident, now = self.incident, self.world.clock.now()
+        around = await surroundings(incident, now=now, history=self.history, cluster=self.world.cluster(USER))
+        assert around.changes
+        report = incident_report(incident, around, now)
+        events, mark = [], Recorded()
+        while isinstance(step := pending.following(incident.to_json(), mark, "test", now + timedelta(1)), pending.Step):
+            events.append(step.event.text)
+            mark = step.mark
+        return {
+            "messages": "".join(map(repr, self.notices)),
+            "reports": markdown(report) + page(report),
+            "changes": json.dumps([edit.to_json() for edit in around.changes]),
+            "audit events": "".join(events),
+            "memory": repr(question_of(incident)),
+            "prompts": "".join(i.task.question(i.evidence(incident, Around("de"))).evidence for i in INQUIRIES),
+        }
+
+    def assert_verifiable(self) -> None:
+        agents = [Agent.model_validate(stored) for stored in self.world.api.store.scan(kinds.AGENT)]
+        assert all(finding.holds for finding in audit(self.incident, agents, None))
+
+
+@pytest.fixture
+def restore_logging() -> Iterator[None]:
+    root, config = logging.getLogger(), structlog.get_config()
+    handlers, level = root.handlers[:], root.level
+    yield
+    structlog.configure(**config)
+    root.handlers[:] = handlers
+    root.setLevel(level)
+
+
+@pytest.mark.usefixtures("restore_logging")
+@pytest.mark.parametrize("seed", range(int(os.environ.get("CANARY_SEEDS", "4"))))
+async def test_no_canary_reaches_any_output(seed: int, capsys: pytest.CaptureFixture[str]) -> None:
+    log_setup.configure(LogLevel.INFO)
+    mode = (Mode.OBSERVE, Mode.AUTO)[seed % 2]
+    outage = Outage(seed, mode)
+    logging.getLogger("library").error("request failed", exc_info=OSError(outage.labels["instance"]))
+    await outage.release()
+    await outage.settle()
+    assert outage.incident.status.outcome is (Outcome.REMEDIATED if mode is Mode.AUTO else Outcome.RECOMMENDED)
+    outage.assert_verifiable()
+    outputs = await outage.render_outputs()
+    if mode is Mode.AUTO:
+        assert outage.template == outage.good
+        await outage.undo()
+        assert outage.template == outage.bad
+    else:
+        assert [len(notice.changed) for notice in outage.notices[:1]] == [1], "only the target's change is related"
+    assert_no_leaks(outage.system, outage.canaries)
+    for name, text in (outputs | {"logs": capsys.readouterr().err}).items():
+        assert text or name == "messages"
+        assert_absent([*outage.canaries, "other-tenant"], name, text)
+
+
+async def test_a_plan_with_literal_values_still_executes_verifies_and_undoes(monkeypatch: pytest.MonkeyPatch) -> None:
+    outage = Outage(1, Mode.AUTO)
+    await outage.release()
+    with monkeypatch.context() as earlier_release:
+        earlier_release.setattr(steps, "protect_step", lambda step, _: step)
+        await outage.system.engine.run(
+            seconds=900, until=lambda: any(i.status.phase is Phase.VOTING for i in outage.system.incidents())
+        )
+    await outage.settle()
+    assert outage.template == outage.good
+    assert "$withheld" not in outage.incident.status.execution.model_dump_json()
+    outage.assert_verifiable()
+    with pytest.raises(AssertionError, match="an Incident leaks"):
+        assert_no_leaks(outage.system)
+    await outage.undo()
+    assert outage.template == outage.bad
+
+
+async def test_undo_writes_nothing_if_the_revision_with_the_values_is_gone() -> None:
+    outage = Outage(1, Mode.AUTO)
+    await outage.release()
+    await outage.settle()
+    for replica_set in list(outage.world.api.store.scan(kinds.REPLICA_SET, "shop")):
+        if not replica_set["spec"]["replicas"]:
+            outage.world.api.delete(kinds.REPLICA_SET, "shop", replica_set["metadata"]["name"])
+    await outage.undo()
+    attempt = outage.incident.status.execution.attempts[-1]
+    assert (attempt.outcome, attempt.reason) == (StepOutcome.UNDO_FAILED, "ValueUnavailable")
+    assert outage.template == outage.good
+
+
+async def test_a_node_incident_lists_no_tenant_changes() -> None:
+    outage = Outage(1, Mode.OBSERVE)
+    await outage.release()
+    await outage.settle()
+    node = TargetRef(api_version="v1", kind="Node", name="node-1")
+    spec = outage.incident.spec.model_copy(update={"target_ref": node})
+    edits = await changed_before(outage.history, outage.incident.model_copy(update={"spec": spec}))
+    assert {edit.ref for edit in edits} == {"Node/node-1"}
