@@ -16,6 +16,8 @@ from incident_commander.ports import Object
 
 REVISION_ANNOTATION = "deployment.kubernetes.io/revision"
 _REVISION_ANNOTATIONS = (REVISION_ANNOTATION, "rollout.argoproj.io/revision")
+_REVISION_HISTORY = "deployment.kubernetes.io/revision-history"
+_DEFAULT_HISTORY_LIMIT, _DEFAULT_PROGRESS_DEADLINE_SECONDS = 10, 600
 _HASHES = ("pod-template-hash", "rollouts-pod-template-hash")
 _HASH = "controller-revision-hash"
 
@@ -179,11 +181,51 @@ def _of_deployment(deployment: Object, objects: Objects) -> list[Revision]:
     for place, (number, replica_set) in enumerate(numbered):
         since = fields.created(replica_set)
         again = place == 0 and _is_older(replica_set, owned)
-        if again:
-            since = fields.moment(fields.condition(deployment, "Progressing"), "lastUpdateTime")
         template = fields.mapping(replica_set, "spec", "template")
         found.append(Revision(number, fields.name(replica_set), since, template, replica_set, again))
+    if found:
+        found[0] = replace(found[0], since=_date_rollout(deployment, found, objects))
     return found
+
+
+def _date_rollout(deployment: Object, known: Sequence[Revision], objects: Objects) -> datetime | None:
+    """Return when the newest ReplicaSet was rolled out. Applying a former template reuses its ReplicaSet."""
+    newest = known[0]
+    annotated = _REVISION_HISTORY in fields.strings(newest.source, "metadata", "annotations")
+    if not (newest.again or annotated or _has_renumbered_revision(deployment, known)):
+        return newest.since
+    progressing = fields.condition(deployment, "Progressing")
+    progressed, first_pod = fields.moment(progressing, "lastUpdateTime"), _date_first_pod(newest, objects)
+    seconds = fields.integer(deployment, "spec", "progressDeadlineSeconds") or _DEFAULT_PROGRESS_DEADLINE_SECONDS
+    if progressed is None:
+        return None if newest.again else newest.since
+    # The condition is updated by each step of the rollout and by its timeout; the first pod marks the start.
+    lag = (progressed - first_pod + _SLOW).total_seconds() if first_pod is not None else -1
+    started = min(first_pod, progressed) if first_pod is not None and 0 <= lag <= 2 * seconds else None
+    if newest.again or annotated:
+        superseded = max((old.since for old in known[1:] if old.since is not None), default=None)
+        return started if started is not None and (superseded is None or started > superseded) else progressed
+    reused = started is not None and newest.since is not None and started - newest.since > _SLOW
+    return started if reused else newest.since
+
+
+def _has_renumbered_revision(workload: Object, known: Sequence[Revision]) -> bool:
+    """Return True if revision numbers are missing although the history was not pruned: a revision was reused."""
+    limit = fields.integer(workload, "spec", "revisionHistoryLimit") or _DEFAULT_HISTORY_LIMIT
+    return 1 < len(known) <= limit and len(known) < known[0].number
+
+
+def _date_first_pod(revision: Revision, objects: Objects) -> datetime | None:
+    own = pods_of_revision(revision, objects.get(kinds.POD.resource, ()))
+    created = (fields.created(pod) for pod in own if fields.namespace(pod) == fields.namespace(revision.source))
+    return min(filter(None, created), default=None)
+
+
+def _date_controller_revision(source: Object) -> datetime | None:
+    """Return when the controller last wrote a ControllerRevision, which it renumbers on reuse."""
+    entries = fields.items(source, "metadata", "managedFields")
+    written = (fields.moment(entry, "time") for entry in entries if entry.get("manager") == "kube-controller-manager")
+    return max(filter(None, (fields.created(source), *written)), default=None)
 
 
 def _of_controller_revisions(workload: Object, objects: Objects) -> list[Revision]:
@@ -193,7 +235,7 @@ def _of_controller_revisions(workload: Object, objects: Objects) -> list[Revisio
         Revision(
             fields.integer(r, "revision") or 0,
             fields.name(r),
-            fields.created(r),
+            _date_controller_revision(r),
             fields.mapping(r, "data", "spec", "template"),
             r,
             r is numbered[0] and _is_older(r, numbered),
