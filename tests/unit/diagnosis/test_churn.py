@@ -59,3 +59,18 @@ def test_a_variable_that_was_set_and_taken_back_twice_is_not_the_work_of_a_tool(
     ]
     held = evidence(None, web, *sets, pod(sets[-1], "aaaaa", age=60), pod(sets[-1], "bbbbb", age=60))
     assert all(one.cause is not Cause.REMOVED_BY_CONTROLLER for one in diagnose(held, None, NOW).hypotheses)
+
+
+@pytest.mark.parametrize(
+    ("minutes_ago", "scheduled"), [((20, 15, 10, 5), False), ((40, 22, 19, 8, 2), False), ((40, 20, 15, 10, 5), True)]
+)
+def test_manual_restarts_are_not_attributed_to_a_controller(minutes_ago: tuple[int, ...], scheduled: bool) -> None:
+    restarts = [{"kubectl.kubernetes.io/restartedAt": str(minutes)} for minutes in minutes_ago[1:]]
+    templates = [merged(template("web"), {"metadata": {"annotations": marks}}) for marks in ({}, *restarts)]
+    web = deployment(revision=len(templates), template=templates[-1])
+    sets = [
+        replica_set(web, f"6d{n}", revision=n + 1, age=60 * minutes, template=templates[n])
+        for n, minutes in enumerate(minutes_ago)
+    ]
+    held = evidence(None, web, *sets, pod(sets[-1], "aaaaa", age=60), pod(sets[-1], "bbbbb", age=60))
+    assert any(one.cause is Cause.REMOVED_BY_CONTROLLER for one in diagnose(held, None, NOW).hypotheses) is scheduled

@@ -89,3 +89,18 @@ def test_a_leak_is_seen_without_logs_once_the_database_is_nearly_full():
 @pytest.mark.parametrize(("told", "concerned"), [({}, True), ({"state": "idle"}, False), ({"until": 600}, False)])
 def test_who_is_well_and_shares_a_database_is_a_bystander_unless_it_leaks(told, concerned):
     assert concern(seen(**told), target_of(deployment("sales-reports"))).concerned is concerned
+
+
+@pytest.mark.parametrize(
+    ("image", "port", "error"),
+    [("mysql:8", 3306, "ERROR 1040 (HY000): Too many connections"), ("postgres:17", 5432, REFUSED)],
+)
+def test_a_client_of_another_database_is_not_suspected(image, port, error):
+    made = shop(image, port)
+    made.add("etl", tier("etl", "registry.example.com/etl:1", 8080, DB_HOST="warehouse.example.com"), 8080)
+    made.logs.append(log(made.pods["orders"], *[error] * 20, container="orders"))
+    sessions = series("database_sessions", [9, 9, 9], application_name="etl", state=OPEN, pod="exporter-0")
+    evidence = made.evidence(series={"database_sessions": sessions.series})
+    top = diagnose(replace(evidence, target=target_of(made.deployments["orders"])), incident(), NOW).hypotheses[0]
+    assert top.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED
+    assert top.object.name != "etl"

@@ -6,7 +6,7 @@ Reloader notes what it restarted for (https://github.com/stakater/Reloader); oth
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import pairwise
 
 from incident_agents.diagnosis.case import Case
@@ -14,11 +14,14 @@ from incident_agents.diagnosis.finding import Finding, of_workload
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.revisions import RESTARTED, Revision
 from incident_commander.ports import Object
 
 _OFTEN = 4
 """Revisions within an hour. People who try something out make some as well."""
 _SURE = 78
+_RESTART_MARKS = frozenset(f"annotation {key}" for key in RESTARTED)
+_MAX_JITTER_SECONDS = 10
 _SOURCE = re.compile(r'"kind":"(?P<kind>\w+)"[^}]*?"name":"(?P<name>[^"]+)"|"name":"(?P<only>[^"]+)"')
 
 
@@ -32,8 +35,20 @@ def restless(case: Case) -> Iterator[Finding]:
         marks = [_differing(new.template, old.template) for new, old in pairwise(recent)]
         same = set.intersection(*marks) if len(recent) >= _OFTEN else set[str]()
         anew = [mark for mark in same if len({_marks(r.template).get(mark) for r in recent}) == len(recent)]
+        anew = [mark for mark in anew if mark not in _RESTART_MARKS or _is_scheduled(recent, mark)]
         if anew:
             yield _finding(workload, min(anew), len(recent))
+
+
+def _is_scheduled(revisions: Sequence[Revision], mark: str) -> bool:
+    """Return True if restarts come at a fixed interval, as from a CronJob. Other restarts are taken to be manual."""
+    times = [r.since for r in revisions if r.since is not None and mark in _marks(r.template)]
+    intervals = [(newer - older).total_seconds() for newer, older in pairwise(times)]
+    return (
+        len(times) >= _OFTEN
+        and min(intervals) >= 60 - _MAX_JITTER_SECONDS
+        and max(intervals) - min(intervals) <= _MAX_JITTER_SECONDS
+    )
 
 
 def _differing(new: Object, old: Object) -> set[str]:

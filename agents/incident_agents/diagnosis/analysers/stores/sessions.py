@@ -22,7 +22,7 @@ _SURE = 84
 def leaked(case: Case) -> Iterator[Finding]:
     """By the exporter alone, for those who read no logs, and before anybody is refused."""
     for store in case.workloads if case.evidence.series else ():
-        found = _held(case, store) if stores.kind_of(store) == "postgresql" else None
+        found = _held(case, store)
         if found is None or not found[1].fills(_NEARLY):
             continue
         leaker, held = found
@@ -66,10 +66,17 @@ def _told(finding: Finding, caller: Workload, held: Holder) -> Finding:
 
 
 def _held(case: Case, store: Workload) -> tuple[Workload, Holder] | None:
-    """An exporter that stands apart counts for the only database of its namespace."""
+    """Find the client that holds most sessions of a PostgreSQL store.
+
+    A standalone exporter may monitor any database. It applies only to the namespace's sole PostgreSQL, and only to
+    clients of that store.
+    """
+    if stores.kind_of(store) != "postgresql":
+        return None
     beside = {w.name: w for w in case.workloads if w.namespace == store.namespace and w is not store}
     only = not any(stores.kind_of(w) == "postgresql" for w in beside.values())
     own = {fields.name(pod) for pod in store.pods}
     named = (one for one in holders(case.evidence, store.namespace) if one.name in beside)
-    held = max((one for one in named if only or one.exporter in own), key=lambda one: one.count, default=None)
+    clients = (one for one in named if one.exporter in own or (only and store.ref in calls(case)[beside[one.name].ref]))
+    held = max(clients, key=lambda one: one.count, default=None)
     return (beside[held.name], held) if held is not None else None
