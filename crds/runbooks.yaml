@@ -121,8 +121,8 @@ spec:
                   items:
                     type: string
                     enum: [PreviousRevisionExists, PreviousRevisionWasHealthy, EarlierRevisionServed, RecentRollout, OtherReplicasHealthy,
-                      OwnedByController, OwnPoolEmpty, ConfigReadAtStart, ConfigChangedSinceStart, FilesGoWithPod, OnlyScratchFiles,
-                      PodOfOldRevision, MissedByCallers, LimitOfProcess, RerunAllowed]
+                      OwnedByController, OwnPoolEmpty, ConfigReadAtStart, ConfigChangedSinceStart, ConfigInSameRelease, FilesGoWithPod,
+                      OnlyScratchFiles, PodOfOldRevision, MissedByCallers, LimitOfProcess, RerunAllowed]
                 steps:
                   description: What is done, in order. Escalate can only be the last one.
                   type: array

@@ -29,6 +29,7 @@ from incident_commander.api.statement import Decision, Diagnosis, Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence.relevance import concern
 from incident_commander.planning.blast_radius import find_unrecorded
+from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.planner import Candidates, object_of
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.provenance import require_provenance, same_object
@@ -86,7 +87,7 @@ class Judge:
 
     async def _derived(self, case: Case, plan: Plan, held: Hypothesis, listed: Sequence[Object]) -> Ballot | None:
         """What speaks against the plan when one plans for that hypothesis oneself."""
-        incident = case.incident
+        incident, held = case.incident, add_reported_config_error(held, case.diagnosis())
         runbooks = merged(runbooks_of(listed)[0], self._packaged)
         tried = tried_runbooks(incident.status.consensus.history, incident.status.execution.attempts)
         found, book = await self._rules.candidates(incident, [held], runbooks, tried, case.now, plan.issued_at)

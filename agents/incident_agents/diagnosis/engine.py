@@ -14,6 +14,7 @@ from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.mentions import linked
 from incident_agents.diagnosis.ranking import BAR, ELSEWHERE, rank
 from incident_agents.diagnosis.reasons.chain import followed
+from incident_agents.diagnosis.reasons.config_errors import add_config_reaction
 from incident_agents.diagnosis.reasons.migrations import with_migration
 from incident_agents.diagnosis.reasons.outside import with_outside
 from incident_agents.diagnosis.symptoms.alerts import alerted
@@ -80,7 +81,7 @@ def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Wor
             ranked = [f for f in ranked if f.confidence > ELSEWHERE]
         unknown = [_unknown(case, verdict, said, bool(ranked))]
     best = followed(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
-    kept = [with_outside(with_migration(case, completed(case, finding))) for finding in best]
+    kept = [with_outside(with_migration(case, add_config_reaction(case, completed(case, finding)))) for finding in best]
     hypotheses: list[tuple[Hypothesis, Finding | None]] = [(hypothesis_of(f), f) for f in kept]
     hypotheses += [(one, None) for one in unknown]
     hypotheses.sort(key=lambda pair: (verdict is Verdict.HEALTHY and pair[1] is not None, -pair[0].confidence))

@@ -8,7 +8,7 @@ from typing import Protocol
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
-from incident_agents.diagnosis.symptoms.config_edits import edited, needs_start, outdated
+from incident_agents.diagnosis.symptoms.config_edits import describe_helm_upgrade, edited, needs_start, outdated
 from incident_agents.diagnosis.topology.makers import avoided, handover, take_back
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
@@ -158,6 +158,8 @@ def of_workload(
             "changedConfigMap": fields.name(edit.config_map),
             "configReadAtStart": str(needs_start(workload, edit)).lower(),
         }
+    else:
+        more |= describe_helm_upgrade(workload)
     if source := outdated(workload):
         more["changedSinceStart"] = source
     maker, remedy = workload.maker, {}

@@ -19,6 +19,7 @@ from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import MIN_CONFIDENCE, Proposal
 from incident_commander.planning.fact_names import unknown_facts
+from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.promql import unmeasurable
 from incident_commander.planning.runbooks import runbooks_of
@@ -57,6 +58,7 @@ class ResolutionAgent:
             # What was diagnosed is of before the last plan; voters judge by what they see now.
             _, found_now = await self._source.diagnosis(case.incident)
             hypotheses = found_now.hypotheses if confident(found_now, LEAST) else hypotheses
+            hypotheses = [add_reported_config_error(hypothesis, case.diagnosis()) for hypothesis in hypotheses]
         incident, status = case.incident, case.incident.status
         done = tried_runbooks(status.consensus.history, status.execution.attempts)
         runbooks = await self._runbooks()

@@ -2,22 +2,78 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime, timedelta
 
 from incident_commander.actions.action import Situation
 from incident_commander.actions.authorship import Holder, editors, last_writer
-from incident_commander.actions.fields import ABSENT, read
+from incident_commander.actions.fields import ABSENT, read, same
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.evidence.content import content
 from incident_commander.evidence.evidence import reference
-from incident_commander.ports import Object
+from incident_commander.evidence.trim import applied
+from incident_commander.ports import Object, Version
 
 RECENT = timedelta(hours=24)
 """What has stood for longer is how people want it."""
 STOOD = timedelta(minutes=10)
 """What stood for less may itself have been a try, or what broke."""
+
+
+Settings = Callable[[Object], Mapping[str, object]]
+"""Returns the revertible fields of one version of the target, by JSON pointer."""
+
+
+def has_previous_version(situation: Situation) -> bool:
+    """Return True if both change journals hold the target before and after its last edit."""
+    uid = fields.text(situation.target, "metadata", "uid")
+    return sum(version.uid == uid and version.content is not None for version in (situation.versions or ())[:2]) == 2
+
+
+def find_values_before_edit(situation: Situation, settings: Settings) -> dict[str, object]:
+    """Return the previous value of each field that the last edit changed. Raises ``Refusal`` like ``remembered``.
+
+    The journals separate edits exactly. The last-applied annotation is a fallback, because it also differs by every
+    older edit.
+    """
+    target, manifest = situation.target, applied(situation.target)
+    drift = _diff(target, settings(manifest)) if manifest else {}
+    if has_previous_version(situation):
+        after, before = (situation.versions or ())[:2]
+        if after.redacted or before.redacted:
+            # A redacted version cannot be written back, but it can confirm the annotation's values.
+            edit = _diff(after.content or {}, settings(before.content or {}))
+            if edit and all(path in drift and same(path, drift[path], value) for path, value in edit.items()):
+                return edit
+    elif drift := {path: value for path, value in drift.items() if value is not ABSENT or "/data/" not in path}:
+        _, newest = last_writer(target, [path for path in drift if read(target, path) is not ABSENT])
+        return {path: value for path, value in drift.items() if _find_writer(target, path) == newest}
+    elif not situation.versions and any(value is not ABSENT for value in settings(manifest).values()):
+        return {}
+    return _diff(target, settings(remembered(situation, settings)))
+
+
+def _diff(target: Object, values: Mapping[str, object]) -> dict[str, object]:
+    return {path: value for path, value in values.items() if not same(path, read(target, path), value)}
+
+
+def _find_writer(target: Object, path: str) -> Holder | None:
+    return None if read(target, path) is ABSENT else last_writer(target, [path])[1]
+
+
+def _was_stable(versions: Sequence[Version], parts: Sequence[object]) -> bool:
+    """Return True if the values that the last edit replaced were the initial ones or had been set for ``STOOD``."""
+    after, before = parts[:2]
+    if not isinstance(after, Mapping) or not isinstance(before, Mapping):
+        return versions[1].created or versions[0].at - versions[1].at >= STOOD
+    replaced = {path: value for path, value in before.items() if after.get(path) != value}
+    for version, part in zip(versions[1:], parts[1:], strict=True):
+        if not isinstance(part, Mapping) or any(part.get(path) != value for path, value in replaced.items()):
+            break
+        if version.created or versions[0].at - version.at >= STOOD:
+            return True
+    return False
 
 
 def remembered(situation: Situation, part: Callable[[Object], object]) -> Object:
@@ -36,7 +92,7 @@ def remembered(situation: Situation, part: Callable[[Object], object]) -> Object
     if now.content is None or before.content is None or now.redacted or before.redacted:
         raise Refusal("NotKeptWhole", f"{told} it is too large, or holds secrets, so that no journal keeps it whole")
     parts = [part(version.content or {}) for version in versions]
-    if now.content != content(now.kind, target) or now.at - before.at < STOOD or parts[0] in parts[2:]:
+    if now.content != content(now.kind, target) or not _was_stable(versions, parts) or parts[0] in parts[2:]:
         raise Refusal("ChangedByOthers", f"{reference(target)} was changed more than once: it is left alone")
     return before.content
 

@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from datetime import datetime
 
 from incident_commander.actions.action import Action, Parameters, Situation, StepRequest
-from incident_commander.actions.edits import last_edit, remembered
+from incident_commander.actions.edits import find_values_before_edit, last_edit
 from incident_commander.actions.fields import ABSENT, pointer
 from incident_commander.actions.revert_replicas import SCALED, revert_replicas
 from incident_commander.actions.revert_spec import KINDS, revert_spec
@@ -22,20 +22,18 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.mounts import readers
 from incident_commander.evidence.redaction.objects import redact_object
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.trim import applied_data
 from incident_commander.ports import Object
 
 
 class RevertChange(Action):
     """Of a ConfigMap it needs the parameter ``workload``, as ``Deployment/web``: who reads it, and suffers.
 
-    Only what was applied and is something else since is written, and only when one edit of the last day is why: keys of
-    a ConfigMap, the selector of a Service that selects no ready pod, its target ports that no ready pod has, the bounds
-    of an autoscaler if they were wider, and image, command, arguments, variables and deadline of a CronJob that has not
-    completed since. Where ``kubectl apply`` did not make the object, or made that edit, what both journals of changes
-    tell alike comes back: what stood before, for ten minutes or more. So do the replicas of a workload without claims
-    that a person has scaled within the last half hour. Values stand in plans for everyone to read: one that looks
-    like a secret is refused.
+    Reverts the fields of one edit made within the last day: keys of a ConfigMap; the selector and ports of a Service
+    that no longer reaches a ready pod; narrowed bounds of an autoscaler; or the image, command, arguments, variables
+    and deadline of a CronJob that has not completed since. Also restores the replicas of a workload without claims
+    that a user scaled within the last half hour. Previous values come from the change journals, or else from the
+    last-applied annotation. Values that look like secrets are refused. Unless the edit is demonstrably invalid, the
+    plan needs approval even in mode Auto.
     """
 
     name = ActionName.REVERT_CHANGE
@@ -52,27 +50,24 @@ class RevertChange(Action):
         workload = _reader(request.situation, required(request, "workload"))
         if fields.flag(target, "immutable"):
             raise Refusal("Immutable", f"{reference(target)} is immutable: make another one, and refer to that")
-        now, applied = fields.strings(target, "data"), applied_data(target)
-        # What was added to what was applied may be somebody's; a journal knows that it came with the edit.
-        changed: dict[str, str | None] = {key: value for key, value in applied.items() if now.get(key) != value}
-        if not changed and (request.situation.versions or not applied):
-            before = _data(remembered(request.situation, _data))
-            changed = {key: before.get(key) for key in {**before, **now} if now.get(key) != before.get(key)}
+        values = find_values_before_edit(request.situation, lambda version: _read_keys(target, version))
+        changed = {path.removeprefix("/data/"): old if isinstance(old, str) else None for path, old in values.items()}
         if not changed:
             raise Refusal(Reason.NO_OP, f"{reference(target)} holds all that it held before")
-        edit, at = last_edit(target, [pointer("data", key) for key in changed], request.issued_at)
+        edit, at = last_edit(target, values, request.issued_at)
         _require_open(target, changed)
         _require_unused(request.situation, workload, changed, at)
         return spell_out(
             request,
-            values={pointer("data", key): ABSENT if value is None else value for key, value in changed.items()},
+            values=values,
             risk=Risk.MEDIUM,
             summary=f"take back what {edit} changed in {reference(target)}: {', '.join(sorted(changed))}",
         )
 
 
-def _data(config_map: Object) -> dict[str, str]:
-    return fields.strings(config_map, "data")
+def _read_keys(target: Object, version: Object) -> dict[str, object]:
+    data = fields.strings(version, "data")
+    return {pointer("data", key): data.get(key, ABSENT) for key in sorted({*data, *fields.strings(target, "data")})}
 
 
 def _reader(situation: Situation, name: str) -> Object:

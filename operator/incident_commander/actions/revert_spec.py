@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from datetime import datetime
 
 from incident_commander.actions.action import Situation, StepRequest
-from incident_commander.actions.edits import last_edit, remembered
-from incident_commander.actions.fields import ABSENT, pointer, read, same
+from incident_commander.actions.edits import find_values_before_edit, last_edit
+from incident_commander.actions.fields import ABSENT, pointer, read
 from incident_commander.actions.steps import related, spell_out
 from incident_commander.api import kinds
 from incident_commander.api.plan import Risk, Step
@@ -19,7 +19,6 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import selects
 from incident_commander.evidence.redaction.objects import redact_value
 from incident_commander.evidence.redaction.redactor import Redactor
-from incident_commander.evidence.trim import applied
 from incident_commander.ports import Object
 
 _SELECTOR = pointer("spec", "selector")
@@ -35,9 +34,7 @@ KINDS = frozenset({*_FIELDS, "CronJob"})
 def revert_spec(request: StepRequest) -> Step:
     """The step. Refuses what others changed since, what serves as it is now, and what would not serve as it was."""
     target = request.situation.target
-    changed = _since(target, applied(target))
-    if not changed and (request.situation.versions or not applied(target)):
-        changed = _since(target, remembered(request.situation, lambda obj: _settings(target, obj)))
+    changed = find_values_before_edit(request.situation, lambda version: _settings(target, version))
     if not changed:
         raise Refusal(Reason.NO_OP, f"{reference(target)} is as it was before")
     edit, at = last_edit(target, changed, request.issued_at)
@@ -55,12 +52,6 @@ def revert_spec(request: StepRequest) -> Step:
         risk=Risk.MEDIUM,
         summary=f"take back what {edit} changed in {reference(target)}: {', '.join(map(_said, changed))}",
     )
-
-
-def _since(target: Object, before: Object) -> dict[str, object]:
-    """The settings that were others before."""
-    wanted = _settings(target, before)
-    return {path: value for path, value in wanted.items() if not same(path, read(target, path), value)}
 
 
 def _settings(target: Object, before: Object) -> dict[str, object]:

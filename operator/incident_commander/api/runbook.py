@@ -27,6 +27,7 @@ class Precondition(enum.StrEnum):
     OWN_POOL_EMPTY = "OwnPoolEmpty"
     CONFIG_READ_AT_START = "ConfigReadAtStart"
     CONFIG_CHANGED_SINCE_START = "ConfigChangedSinceStart"
+    CONFIG_IN_SAME_RELEASE = "ConfigInSameRelease"
     FILES_GO_WITH_POD = "FilesGoWithPod"
     ONLY_SCRATCH_FILES = "OnlyScratchFiles"
     POD_OF_OLD_REVISION = "PodOfOldRevision"

@@ -17,7 +17,7 @@ from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import statement_annotation
-from incident_commander.api.plan import VerificationPlan
+from incident_commander.api.plan import ActionName, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import AlertState, Assessment, CitationKind, Diagnosis, Proposal, Statement, Vote
 from incident_commander.consensus.envelope import open_envelope, read_unverified
@@ -250,6 +250,8 @@ async def _outside(
     bounds = bounds_of(await read_policy(cluster, incident, target))
     found = []
     for step in proposal.plans[0].steps:
+        if step.action is ActionName.REVERT_CHANGE:
+            continue  # derived from the change journals, which voters and the executor read
         try:
             confirm_step(proposal.plans[0], step, await read_situation(cluster, step.target), bounds)
         except NotFound:

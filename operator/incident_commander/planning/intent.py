@@ -6,23 +6,70 @@ from collections.abc import Mapping
 from datetime import datetime
 
 from incident_commander.actions.action import Situation
-from incident_commander.api.plan import ActionName, Plan, Step
+from incident_commander.api import kinds
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
 from incident_commander.api.policy import RemediationPolicy, UserEdits
+from incident_commander.api.statement import Diagnosis, Hypothesis
+from incident_commander.evidence.helm_upgrade import format_rollback_command
+from incident_commander.planning.counteraction import find_counteracted_edit
+from incident_commander.planning.invalid_edits import find_helm_release, is_rejected, may_be_invalid
+
+_ADDS_CAPACITY = frozenset({ActionName.SET_RESOURCES, ActionName.SCALE_WORKLOAD, ActionName.PATCH_HPA})
 
 
 def find_intent_conflict(
-    plan: Plan, situations: Mapping[str, Situation], policy: RemediationPolicy | None
+    plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None
 ) -> str | None:
     """Describe the first user edit that the plan overrides, or return None."""
-    steps = (step for step in plan.steps if step.action is not ActionName.ESCALATE)
-    conflicts = (find_step_conflict(step, situations[str(step.target)], policy, plan.issued_at) for step in steps)
-    return next(filter(None, conflicts), None)
+    if _allows_override(policy):
+        return None
+    workload = situations.get(str(plan.object))
+    services = workload.related.get(kinds.SERVICE.resource, ()) if workload is not None else ()
+    for step in _list_writes(plan):
+        situation = situations[str(step.target)]
+        if conflict := find_step_conflict(step, situation, policy, plan.issued_at):
+            return conflict
+        has_reader = step.action is ActionName.REVERT_CHANGE and step.target.kind in ("ConfigMap", "CronJob")
+        if has_reader and not is_rejected(step, situation, hypothesis, services):
+            return _describe_revert(step, situation)
+    return None
 
 
 def find_step_conflict(step: Step, situation: Situation, policy: RemediationPolicy | None, now: datetime) -> str | None:
     """Describe the user edit that a step overrides, from the objects alone. The executor repeats this check."""
-    if policy is not None and policy.spec.user_edits is UserEdits.OVERRIDE:
+    if _allows_override(policy) or step.verb is Verb.NONE:
         return None
-    if step.action is ActionName.REVERT_CHANGE and step.target.kind in ("Deployment", "StatefulSet"):
-        return f"the plan reverts an edit of {step.target} that may be deliberate"
-    return None
+    if step.action is ActionName.REVERT_CHANGE:
+        return None if may_be_invalid(step, situation) else _describe_revert(step, situation)
+    edit = find_counteracted_edit(step, situation, now)
+    return f"the plan counteracts {edit} of {step.target}, which may be deliberate" if edit else None
+
+
+def is_substitute(plan: Plan, other: Plan) -> bool:
+    """Return True if ``other`` only adds capacity or performs a part of ``plan``."""
+    own = {(step.action, str(step.target)) for step in plan.steps}
+    writes = _list_writes(other)
+    return bool(writes) and all(s.action in _ADDS_CAPACITY or (s.action, str(s.target)) in own for s in writes)
+
+
+def add_reported_config_error(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hypothesis:
+    """Copy the ``configError`` fact from the signed statement of the diagnosis agent, which alone reads logs."""
+    for other in reported.hypotheses if reported is not None else ():
+        if str(other.object) == str(hypothesis.object) and (error := other.facts.get("configError")):
+            return hypothesis.model_copy(update={"facts": {"configError": error, **hypothesis.facts}})
+    return hypothesis
+
+
+def _allows_override(policy: RemediationPolicy | None) -> bool:
+    return policy is not None and policy.spec.user_edits is UserEdits.OVERRIDE
+
+
+def _list_writes(plan: Plan) -> list[Step]:
+    return [step for step in plan.steps if step.verb is not Verb.NONE]
+
+
+def _describe_revert(step: Step, situation: Situation) -> str:
+    message = f"the plan reverts an edit of {step.target}, which may be deliberate"
+    if release := find_helm_release(step, situation):
+        message += f" (to undo the whole upgrade: {format_rollback_command(release, step.target.namespace or '')})"
+    return message

@@ -24,7 +24,7 @@ from incident_commander.evidence.evidence import target_of
 from incident_commander.planning import template
 from incident_commander.planning.blast_radius import compute_blast_radius, explain_pending_config
 from incident_commander.planning.data import require_data_kept
-from incident_commander.planning.intent import find_intent_conflict
+from incident_commander.planning.intent import find_intent_conflict, is_substitute
 from incident_commander.planning.policy import bounds_of
 from incident_commander.planning.preconditions import require
 from incident_commander.planning.provenance import BY_FACT, eviction_name
@@ -141,12 +141,25 @@ def candidates(
             continue
         plans.append((hypothesis, runbook, plan))
     plans.sort(key=lambda p: (-p[0].confidence, -p[1].spec.priority, _RISKS.index(p[2].risk), p[2].runbook))
+    _prefer_keeping_edits(plans, situations)
     _step_back(plans, incident.status.doubts)
     chosen: list[Plan] = []
     for _, _, plan in plans:
         if not (plan.only_asks and any(one.only_asks for one in chosen)):
             chosen.append(plan)
     return Candidates(tuple(chosen[:MAX_PLANS]), tuple(declined))
+
+
+def _prefer_keeping_edits(plans: list[tuple[Hypothesis, Runbook, Plan]], situations: Situations) -> None:
+    """If the best plan overrides a user's edit, promote a substitute for the same hypothesis that keeps it."""
+    if not plans:
+        return
+    hypothesis, _, best = plans[0]
+    for index, (other_hypothesis, _, other) in enumerate(plans):
+        fits = other is best or (other_hypothesis is hypothesis and is_substitute(best, other))
+        if fits and find_intent_conflict(other, hypothesis, situations, None) is None:
+            plans.insert(0, plans.pop(index))
+            return
 
 
 def _step_back(plans: list[tuple[Hypothesis, Runbook, Plan]], doubts: Collection[str]) -> None:
@@ -237,7 +250,7 @@ def derive(
     plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
     reasons = [
         explain_pending_config(plan.blast_radius, runbook, hypothesis),
-        find_intent_conflict(plan, situations, policy),
+        find_intent_conflict(plan, hypothesis, situations, policy),
     ]
     return with_digest(plan.model_copy(update={"approval_reason": "; ".join(filter(None, reasons))[:1024] or None}))
 

@@ -75,6 +75,11 @@ def _read_at_start(hypothesis: Hypothesis, situation: Situation) -> None:
         raise Refusal("ConfigNoticed", f"pods of {reference(situation.target)} read it only when they start: {said}")
 
 
+def _require_same_release(hypothesis: Hypothesis, situation: Situation) -> None:
+    if "upgradedRelease" not in hypothesis.facts:
+        raise Refusal("ConfigUnchanged", f"no Helm upgrade changed a ConfigMap of {reference(situation.target)}")
+
+
 def _changed_since_start(hypothesis: Hypothesis, situation: Situation) -> None:
     if "changedSinceStart" not in hypothesis.facts:
         raise Refusal(
@@ -138,6 +143,7 @@ _CHECKS: Mapping[Precondition, _Check] = {
     Precondition.OWN_POOL_EMPTY: _own_pool,
     Precondition.CONFIG_READ_AT_START: _read_at_start,
     Precondition.CONFIG_CHANGED_SINCE_START: _changed_since_start,
+    Precondition.CONFIG_IN_SAME_RELEASE: _require_same_release,
     Precondition.FILES_GO_WITH_POD: _files_of_pod,
     Precondition.ONLY_SCRATCH_FILES: _only_scratch,
     Precondition.POD_OF_OLD_REVISION: _pod_of_old_revision,

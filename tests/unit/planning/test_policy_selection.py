@@ -19,6 +19,7 @@ from incident_commander.api.policy import (
     PolicyMatch,
     RemediationPolicy,
     RemediationPolicySpec,
+    UserEdits,
     VerificationPolicy,
 )
 from incident_commander.api.role import Role
@@ -40,6 +41,7 @@ specs = st.builds(
     ),
     consensus=st.builds(ConsensusPolicy, min_quorum=st.none() | st.integers(3, 6)),
     git_ops=st.sampled_from(list(GitOps)),
+    user_edits=st.sampled_from(list(UserEdits)),
 )
 
 
@@ -66,6 +68,7 @@ def test_adding_a_policy_never_allows_more(found: list[RemediationPolicySpec], a
     assert bounds_of(after).max_replicas <= bounds_of(before).max_replicas
     assert (after.spec.consensus.min_quorum or 0) >= (before.spec.consensus.min_quorum or 0)
     assert not (before.spec.git_ops is GitOps.PROPOSE and after.spec.git_ops is GitOps.PATCH)
+    assert before.spec.user_edits is UserEdits.OVERRIDE or after.spec.user_edits is UserEdits.REQUIRE_APPROVAL
 
 
 @given(st.permutations(["a", "b", "c"]), st.lists(specs, min_size=3, max_size=3))
@@ -148,6 +151,7 @@ EVERY_FIELD = RemediationPolicySpec(
     approval=ApprovalPolicy(expires_after_seconds=77),
     consensus=ConsensusPolicy(min_quorum=5, required_roles=[Role.DIAGNOSIS], round_seconds=77, max_rounds=4),
     git_ops=GitOps.PATCH,
+    user_edits=UserEdits.OVERRIDE,
     network_policies=NetworkPolicies.ENFORCED,
 )
 

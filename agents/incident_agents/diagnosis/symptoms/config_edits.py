@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from itertools import pairwise
 
 from incident_agents.diagnosis.workload import RECENT_ROLLOUT, Workload
 from incident_commander.api import kinds
@@ -12,8 +13,9 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.authors import BORN, Edit, last_alteration, last_edit, tool
+from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.mounts import read_by
-from incident_commander.evidence.revisions import releases
+from incident_commander.evidence.revisions import releases, same_program
 from incident_commander.evidence.trim import applied_data
 from incident_commander.evidence.versions import versions_of
 from incident_commander.ports import Object
@@ -43,7 +45,8 @@ class ConfigEdit:
 def edited(workload: Workload) -> ConfigEdit | None:
     """The last such edit; none where a release came after it, or where no pod can have felt it."""
     released = releases(workload.revisions)
-    since = released[0].since if len(released) > 1 else None
+    # A rollout that only changes a checksum annotation delivers the edit; it is not a separate release.
+    since = next((new.since for new, old in pairwise(released) if not same_program(new, old)), None)
     began = workload.symptom_at or workload.now
     found = [
         edit
@@ -53,6 +56,20 @@ def edited(workload: Workload) -> ConfigEdit | None:
         and (not edit.at_start or any(_tried_after(pod, edit.at) for pod in workload.living))
     ]
     return max(found, key=lambda edit: edit.at, default=None)
+
+
+def was_restarted_for_edit(workload: Workload) -> bool:
+    """Return True if the newest revision only restarted the pods after a ConfigMap edit."""
+    known = workload.revisions
+    return len(known) > 1 and same_program(known[0], known[1]) and edited(workload) is not None
+
+
+def describe_helm_upgrade(workload: Workload) -> dict[str, str]:
+    """Return facts about the ConfigMap that a recent Helm upgrade changed together with the pod template."""
+    for edit in _edits(workload) if workload.recent_release else ():
+        if release := find_upgraded_release(edit.config_map, workload.object, workload.revisions):
+            return {"changedConfigMap": fields.name(edit.config_map), "upgradedRelease": release}
+    return {}
 
 
 def rekeyed(workload: Workload) -> tuple[Object, Edit] | None:

@@ -23,6 +23,8 @@ COMMON: Mapping[str, str] = {
     "migrated": "what was logged or noted of a migration of data that came with the newest revision",
     "outside": "what its program says of a trouble that nothing in the cluster mends, as an unpaid account",
     "changedConfigMap": "a ConfigMap that its pods read and that somebody edited right before the trouble",
+    "configError": "parse or validation errors in the log of a failing pod, after a ConfigMap edit or in a CronJob",
+    "upgradedRelease": "the Helm release whose upgrade changed both the pod template and `changedConfigMap`",
     "configReadAtStart": "`true` or `false`: pods read it only when they start, as environment or `subPath`; "
     "or they were replaced since the edit, and run on",
     "changedSinceStart": "a ConfigMap, Secret or Service, as `Kind/name`, changed after all of its pods had read it; "

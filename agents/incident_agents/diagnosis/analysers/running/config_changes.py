@@ -6,7 +6,7 @@ suspected where that edit was the last change before an alert.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from incident_agents.diagnosis.analysers.running.outdated_configuration import outdated_configuration
@@ -27,9 +27,12 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.authors import tool
 from incident_commander.evidence.evidence import reference
+from incident_commander.evidence.helm_upgrade import find_upgraded_release, format_rollback_command
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import level_in
 from incident_commander.evidence.logs.levels import Level
+from incident_commander.planning.invalid_edits import was_oom_killed
+from incident_commander.ports import Object
 
 QUESTION = Question(
     topic="changes before the trouble",
@@ -52,8 +55,8 @@ def analyse(case: Case) -> Iterator[Finding]:
         sick = case.sick_of(workload)
         refused = said(case, workload, NOT_THERE) if not kind_of(workload) else []
         edit = edited(workload)
-        if edit is None:
-            continue
+        if edit is None or (was_oom_killed(sick) and _has_memory_limit(sick)):
+            continue  # a higher memory limit keeps the edit, so the memory analyser's finding takes precedence
         if not sick and not refused:
             yield from _suspected(case, workload, edit)
             continue
@@ -79,9 +82,21 @@ def analyse(case: Case) -> Iterator[Finding]:
                 *(citing.of_log(*one) for one in refused[-1:]),
                 *_cited(edit),
             ],
-            facts=edit.facts,
+            facts=edit.facts | _suggest_helm_rollback(workload, edit),
             about=[reference(edit.config_map)],
         )
+
+
+def _has_memory_limit(own: Sequence[Object]) -> bool:
+    return any(fields.text(c.spec, "resources", "limits", "memory") for pod in own for c in pods.containers(pod))
+
+
+def _suggest_helm_rollback(workload: Workload, edit: ConfigEdit) -> dict[str, str]:
+    release = find_upgraded_release(edit.config_map, workload.object, workload.revisions)
+    if release is None:
+        return {}
+    command = format_rollback_command(release, workload.namespace)
+    return {"remedy": f"Correct the values of Helm release {release}, or undo the upgrade: {command}"}
 
 
 def _suspected(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:

@@ -14,6 +14,7 @@ from incident_agents.diagnosis.analysers.startup.keys import has_variable
 from incident_agents.diagnosis.case import Case, grouped, probe_kills
 from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_workload
 from incident_agents.diagnosis.symptoms import known_errors
+from incident_agents.diagnosis.symptoms.config_edits import was_restarted_for_edit
 from incident_agents.diagnosis.symptoms.exit_reason import ExitReason, exit_reason
 from incident_agents.diagnosis.symptoms.left_behind import emptied, left_behind, still_held
 from incident_agents.diagnosis.symptoms.log_highlights import empty, last_words, quote
@@ -168,7 +169,7 @@ def _finding(case: Case, workload: Workload, crashes: list[_Crash]) -> Finding:
     name = worst.container.name
     changed = workload.changed(name)
     how = f"exit code {worst.code}" if worst.code is not None else worst.reason or worst.container.waiting
-    since_rollout = workload.recent_rollout and workload.only_newest(sick)
+    since_rollout = workload.recent_rollout and workload.only_newest(sick) and not was_restarted_for_edit(workload)
     rolled = f"; the newest revision changed {', '.join(changed)}" if changed and since_rollout else ""
 
     why = exit_reason(case, worst.pod, name, _HEADLINE)

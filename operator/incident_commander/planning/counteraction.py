@@ -1,0 +1,131 @@
+"""Find the user edit that a step other than RevertChange would counteract. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from datetime import datetime
+from decimal import Decimal
+
+from incident_commander.actions.action import Situation
+from incident_commander.actions.authorship import last_writer
+from incident_commander.actions.edits import RECENT, has_previous_version
+from incident_commander.actions.fields import decode, read
+from incident_commander.actions.uncordon_node import cordoned_by_us
+from incident_commander.api import kinds
+from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.api.plan import ActionName, Step
+from incident_commander.api.quantity import parse_quantity
+from incident_commander.evidence import fields
+from incident_commander.evidence.authors import BORN
+from incident_commander.evidence.owners import pods_of
+from incident_commander.evidence.pods import all_containers
+from incident_commander.evidence.revisions import releases, revisions
+from incident_commander.evidence.trim import applied
+from incident_commander.planning.config_values import diff_container_settings, read_container_settings
+from incident_commander.planning.invalid_edits import was_oom_killed
+from incident_commander.ports import Object
+
+_TEMPLATE = "/spec/template"
+_UNLIMITED = Decimal("Infinity")
+
+
+def find_counteracted_edit(step: Step, situation: Situation, now: datetime) -> str | None:
+    """Name the edit that the step works against, or return None."""
+    if step.action is ActionName.UNCORDON_NODE:
+        return None if cordoned_by_us(situation.target) else "a cordon"
+    if step.action is ActionName.SET_ENV and "value" in step.parameters:
+        return _find_edited_variable(step.parameters["name"], situation)
+    if step.action in (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV):
+        return next(_list_tuned_settings(step, situation), None)
+    for operation in step.operations:
+        if _reverses_last_change(situation, operation.path, decode(operation.value), now):
+            return f"an edit of {'.'.join(operation.path.split('/')[-2:])}"
+    return None
+
+
+def _reverses_last_change(situation: Situation, path: str, value: object, now: datetime) -> bool:
+    """Return True if writing a count, quantity or flag moves it back toward its value before a user's last change."""
+    target = situation.target
+    current, wanted = _parse_amount(read(target, path)), _parse_amount(value)
+    if current is None or wanted is None:
+        return False
+    owned, writer = last_writer(target, [path])
+    if owned and writer is None:
+        return False  # the operator or a Kubernetes controller set the current value
+    for earlier in _list_earlier_states(situation, path):
+        previous = _parse_amount(read(earlier, path))
+        if previous is not None and previous != current:
+            return (previous - current) * (wanted - current) > 0
+    if isinstance(value, bool) or path.startswith(_TEMPLATE) or has_previous_version(situation):
+        return False
+    if fields.text(target, "kind") == "PersistentVolumeClaim":
+        return False  # volumes cannot shrink
+    # Without history the direction of a recent edit is unknown. Scale subresource entries may have no timestamp.
+    created = fields.created(target)
+    if writer is None or created is None:
+        return False
+    written = fields.parse_moment(writer.time) or now
+    return written - created > BORN and now - written <= RECENT
+
+
+def _list_earlier_states(situation: Situation, path: str) -> Iterator[Object]:
+    """Yield known states of the target, newest first, leaving out those that the operator wrote."""
+    if path.startswith(_TEMPLATE):
+        for revision in revisions(situation.target, situation.related):
+            yield {"spec": {"template": revision.template}}
+        return
+    for version in situation.versions or ():
+        if version.content is not None and version.by != FIELD_MANAGER_EXECUTOR:
+            yield version.content
+    yield applied(situation.target)
+
+
+def _parse_amount(value: object) -> Decimal | None:
+    if isinstance(value, int):
+        return Decimal(value)
+    try:
+        return parse_quantity(value) if isinstance(value, str) else None
+    except ValueError:
+        return None
+
+
+def _find_edited_variable(name: str, situation: Situation) -> str | None:
+    values = [
+        {read_container_settings(container).get(name) for container in _index_containers(revision.template).values()}
+        - {None}
+        for revision in releases(revisions(situation.target, situation.related))[:2]
+    ]
+    return f"an edit of variable {name}" if values and values[0] != values[-1] else None
+
+
+def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
+    """Yield the valid settings that a rollback would discard. A revision with a new image or command is a release."""
+    known = revisions(situation.target, situation.related)
+    chosen = [revision for revision in known if str(revision.number) == step.parameters.get("toRevision")]
+    restored = next(iter(chosen or releases(known)[1:]), None)
+    if restored is None:
+        return
+    before = _index_containers(restored.template)
+    after = _index_containers(fields.mapping(situation.target, "spec", "template"))
+    pairs = [(before.get(name, {}), container) for name, container in after.items()]
+    if any(old.get(key) != new.get(key) for old, new in pairs for key in ("image", "command")):
+        return
+    services = situation.related.get(kinds.SERVICE.resource, ())
+    out_of_memory = was_oom_killed(pods_of(situation.target, situation.related))
+    for old, new in pairs:
+        for resource in ("memory", "cpu") if step.action is ActionName.ROLLBACK_ROLLOUT else ():
+            if _read_limit(new, resource) < _read_limit(old, resource):
+                yield f"a lowered {resource} limit"
+        for change in diff_container_settings(old, new):
+            if change.is_endpoint and not change.is_dangling(services):
+                yield f"a new endpoint in {change.key or 'args'}"
+            elif change.is_amount and out_of_memory:
+                yield f"a new size in {change.key or 'args'}"
+
+
+def _read_limit(container: Object, resource: str) -> Decimal:
+    return fields.quantity(container, "resources", "limits", resource) or _UNLIMITED
+
+
+def _index_containers(template: Object) -> dict[str, Object]:
+    return {fields.text(container, "name"): container for container in all_containers(fields.mapping(template, "spec"))}

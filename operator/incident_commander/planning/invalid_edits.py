@@ -1,0 +1,115 @@
+"""Decide whether the edit that a RevertChange step reverts is demonstrably invalid. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from incident_commander.actions.action import Situation
+from incident_commander.actions.edits import has_previous_version
+from incident_commander.actions.fields import decode, read
+from incident_commander.api import kinds
+from incident_commander.api.causes import Cause
+from incident_commander.api.plan import Step
+from incident_commander.api.statement import Hypothesis
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.helm_upgrade import find_upgraded_release
+from incident_commander.evidence.mounts import readers
+from incident_commander.evidence.owners import pods_of, selects
+from incident_commander.evidence.revisions import revisions
+from incident_commander.planning.config_values import ValueChange, diff_container_settings
+from incident_commander.ports import Object
+
+_RELEASE_FIELDS = frozenset({"image", "command"})
+_KILLED_EXIT_CODES = (137, 143)
+
+
+def may_be_invalid(step: Step, situation: Situation) -> bool:
+    """Return False if the objects alone show that the edit cannot be treated as invalid."""
+    match step.target.kind:
+        case "Service":
+            return _routes_nowhere(step, situation)
+        case "CronJob":
+            return "activeDeadlineSeconds" not in _changed_fields(step)
+        case "ConfigMap":
+            own = pods_of(_find_reader(step, situation), situation.related)
+            return not was_oom_killed(own) and (_has_crashed(own) or not all(map(pods.ready, own)))
+    return False
+
+
+def is_rejected(step: Step, situation: Situation, hypothesis: Hypothesis, services: Sequence[Object]) -> bool:
+    """Return True if the reader of a ConfigMap, or the Job of a CronJob, rejects what the edit wrote."""
+    error = hypothesis.facts.get("configError", "")
+    crashed_release = find_helm_release(step, situation) is not None and _has_crashed(
+        pods_of(_find_reader(step, situation), situation.related)
+    )
+    changes = list(_list_changes(step, situation.target))
+    if crashed_release and not any(change.is_endpoint or change.is_amount for change in changes):
+        return True
+    verdicts = [
+        change.is_malformed
+        or change.is_dangling(services)
+        or (not change.new and hypothesis.cause is Cause.CONFIG_MISSING)
+        or (not change.is_endpoint and change.is_named_in(error))
+        for change in changes
+    ]
+    if step.target.kind == "CronJob" and _changed_fields(step) & _RELEASE_FIELDS:
+        verdicts.append(True)
+    # Without a journal, several edits by one field manager look like one, so each key needs its own evidence.
+    return any(verdicts) and (has_previous_version(situation) or all(verdicts))
+
+
+def find_helm_release(step: Step, situation: Situation) -> str | None:
+    """Return the Helm release whose upgrade made the ConfigMap edit and rolled out its reader."""
+    if step.target.kind != "ConfigMap":
+        return None
+    reader = _find_reader(step, situation)
+    return find_upgraded_release(situation.target, reader, revisions(reader, situation.related))
+
+
+def was_oom_killed(own: Sequence[Object]) -> bool:
+    """Return True if the last termination of a container in these pods was an OOM kill."""
+    return any(fields.text(state, "reason") == "OOMKilled" for state in _list_terminations(own))
+
+
+def _has_crashed(own: Sequence[Object]) -> bool:
+    codes = (fields.integer(state, "exitCode") for state in _list_terminations(own))
+    return any(code and code not in _KILLED_EXIT_CODES for code in codes)
+
+
+def _list_terminations(own: Sequence[Object]) -> list[Object]:
+    return [last[1] for pod in own for container in pods.containers(pod) if (last := container.termination())]
+
+
+def _find_reader(step: Step, situation: Situation) -> Object:
+    named = {
+        f"{reader['kind']}/{fields.name(reader)}": reader for reader in readers(situation.target, situation.related)
+    }
+    return named.get(step.parameters.get("workload", ""), {})
+
+
+def _changed_fields(step: Step) -> set[str]:
+    return {operation.path.rpartition("/")[2] for operation in step.operations}
+
+
+def _list_changes(step: Step, target: Object) -> Iterator[ValueChange]:
+    for operation in step.operations:
+        key, old, new = operation.path.rpartition("/")[2], decode(operation.value), read(target, operation.path)
+        if step.target.kind == "ConfigMap":
+            yield ValueChange(key, old if isinstance(old, str) else "", new if isinstance(new, str) else "")
+        else:
+            yield from diff_container_settings({key: old}, {key: new})
+
+
+def _routes_nowhere(step: Step, situation: Situation) -> bool:
+    """Pods that are not ready count as matches: they may be the destination of a planned switch."""
+    service, changed = situation.target, _changed_fields(step)
+    selector = fields.mapping(service, "spec", "selector")
+    selected = [
+        pod
+        for pod in situation.related.get(kinds.POD.resource, ())
+        if selects(selector, fields.strings(pod, "metadata", "labels"))
+    ]
+    if not selector or "port" in changed or ("selector" in changed and selected):
+        return False
+    ports = [read(service, operation.path) for operation in step.operations if operation.path.endswith("/targetPort")]
+    return not any(pods.offers(pod, port) for pod in selected for port in ports)
