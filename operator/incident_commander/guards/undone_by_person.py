@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.actions.authorship import last_writer
-from incident_commander.api.incident import StepOutcome
+from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import ActionName, Verb
 from incident_commander.api.reasons import Reason
@@ -66,12 +66,23 @@ def by_hand(attempt: Mapping[str, Any]) -> str:
     return next((fields.text(step, "message").split(" ", 1)[0] or "somebody" for step in steps), "")
 
 
+def describe_external_revert(attempt: Attempt) -> str:
+    """Describe how another client reverted the attempt during verification; return an empty string if none did."""
+    step = next((step for step in attempt.steps if step.reason == Reason.CHANGED_BACK), None)
+    if step is None:
+        return ""
+    if step.action is ActionName.ROLLBACK_ROLLOUT:
+        return f"{step.message}, which re-applied the release that was rolled back"
+    return step.message
+
+
 def _taken_back(given: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
     """What a person did about that attempt, and when."""
     at = last_moment(past.attempt)
     if past.undone_by:
         return f"{past.undone_by} took back what Incident {past.incident} had done, at {at:%Y-%m-%d %H:%M} UTC", at
-    again = set(past.before) & set(digests([given.step.to_json()]))
+    current = set(digests([given.step.to_json()]))
+    again = set(past.before) & current
     if past.attempt.outcome is not StepOutcome.APPLIED or not again:
         return None
     known, writer = last_writer(given.target, [operation.path for operation in given.step.operations if operation.path])
@@ -79,4 +90,8 @@ def _taken_back(given: GuardInput, past: PastAttempt) -> tuple[str, datetime] | 
         return None
     changed = fields.parse_moment(writer.time) if writer is not None else None
     who = writer or "somebody"
-    return f"{who} changed back what Incident {past.incident} had written", max(at, changed or at)
+    action = f"changed back what Incident {past.incident} had written"
+    if any(step.action is ActionName.ROLLBACK_ROLLOUT for step in past.attempt.steps):
+        release = "the release" if current.issuperset(past.before) else "part of the release"
+        action = f"re-applied {release} that Incident {past.incident} rolled back"
+    return f"{who} {action}", max(at, changed or at)

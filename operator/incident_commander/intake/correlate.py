@@ -106,7 +106,7 @@ def decide(
     ``startsAt``: a repeat or its resolution), none that fires although it ended as healed; and, while people have it
     (``Known.handed_over``), another alert of the same trouble, or one of its own that had resolved: it ended with a
     known cause, the alert began at most five minutes after the end, and is not more severe than the Incident, whose
-    severity stays. A recurrence within ``QUIET`` reopens an Incident that attempted no fix (``Known.goes_on``).
+    severity stays. A recurrence within ``QUIET`` reopens an Incident with no fix in effect (``Known.goes_on``).
     An ended Incident takes no new firing once its target runs another revision.
 
     Whatever else fires is a new Incident, to be diagnosed. A storm that goes on after its Incident has ended, which

@@ -25,6 +25,8 @@ _SURE = 50
 _HANDED_OVER = frozenset({Outcome.RECOMMENDED.value, Outcome.REJECTED.value, Outcome.ROLLED_BACK.value})
 REOPENABLE_OUTCOMES = frozenset({Outcome.RECOMMENDED, Outcome.REJECTED})
 """Outcomes of Closed Incidents that a recurrence reopens, as it reopens Escalated ones."""
+NOT_IN_EFFECT = frozenset({StepOutcome.UNDONE, StepOutcome.REFUSED, StepOutcome.NO_OP})
+"""Outcomes of attempts that leave no change behind."""
 
 _OVER_UNPROVEN = frozenset({Reason.CHANGED_SINCE.value, Reason.VERIFICATION_INCONCLUSIVE.value})
 """Why an Incident was closed whose alerts were over, though nobody calls it healed."""
@@ -64,7 +66,7 @@ class Known:
     The same trouble needs no second Incident on their desk, and no second try of what did not help.
     """
     goes_on: bool
-    """Ended with people, and nothing was done: an alert of its own that comes back has it diagnosed again."""
+    """Ended unresolved with no fix in effect, so a recurrence reopens it."""
     healed: bool
     """Ended because the trouble was over: an alert that still fires is looked into by nobody."""
     explained_until: datetime | None
@@ -157,7 +159,7 @@ def _goes_on(obj: Object) -> bool:
     """As ``coordinator.phases.again`` sees it. A storm is not diagnosed."""
     status = fields.mapping(obj, "status")
     ended = status.get("phase") == Phase.ESCALATED.value or status.get("outcome") in REOPENABLE_OUTCOMES
-    acted = fields.items(status, "execution", "attempts")
+    acted = any(one.get("outcome") not in NOT_IN_EFFECT for one in fields.items(status, "execution", "attempts"))
     return ended and not acted and fields.mapping(obj, "spec").get("storm") is not True and _about_it_still(status)
 
 

@@ -133,8 +133,9 @@ def candidates(
             continue
         untried = not plans and not incident.status.execution.attempts
         floored = untried and any(one.reason == "BelowHealthyFloor" for one in declined)
+        advised = _mention_reverted_fix(_by_hand(hypothesis) if floored else hypothesis, runbook, declined)
         try:
-            plan = derive(incident, _by_hand(hypothesis) if floored else hypothesis, runbook, situations, policy, now)
+            plan = derive(incident, advised, runbook, situations, policy, now)
             check(plan)
         except Refusal as refusal:
             declined.append(Declined(name, refusal.reason, str(refusal)))
@@ -286,6 +287,15 @@ def _with_remedy(step: RunbookStep, hypothesis: Hypothesis, *, acted: bool) -> R
         return step
     first = "${facts.remedy} " if remedy.endswith(".") else "${facts.remedy}. "
     return step.model_copy(update={"parameters": {name: first + text for name, text in step.parameters.items()}})
+
+
+def _mention_reverted_fix(hypothesis: Hypothesis, runbook: Runbook, declined: Sequence[Declined]) -> Hypothesis:
+    """Start an escalation's advice with the reason, if the fix is withheld because a user or pipeline reverted it."""
+    reason = next((one.message for one in declined if one.reason == "UndoneByPerson"), "")
+    if not reason or any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
+        return hypothesis
+    remedy = f"The fix is not repeated ({reason}). {hypothesis.facts.get('remedy', '')}".strip()
+    return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
 
 
 def _by_hand(hypothesis: Hypothesis) -> Hypothesis:

@@ -11,7 +11,7 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.intake.correlate import AFTERMATH, QUIET
-from incident_commander.intake.known import REOPENABLE_OUTCOMES
+from incident_commander.intake.known import NOT_IN_EFFECT, REOPENABLE_OUTCOMES
 
 _ASKS = "it fires again: diagnosis is asked whether the cause is the same"
 
@@ -20,9 +20,13 @@ def came_back(incident: Incident) -> bool:
     """Whether something fires that began after the end, and that what fired by then does not explain."""
     status, spec = incident.status, incident.spec
     with_people = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
-    if not with_people or status.finished_at is None or status.execution.attempts or spec.storm:
+    if not with_people or status.finished_at is None or spec.storm:
         return False
     firing = [alert.starts_at for alert in spec.alerts if alert.status is AlertStatus.FIRING]
+    if attempts := status.execution.attempts:
+        # An undo replaces pods, so new alerts right after it are expected.
+        recurs = any(start > status.finished_at + AFTERMATH for start in firing)
+        return recurs and all(attempt.outcome in NOT_IN_EFFECT for attempt in attempts)
     return bool(firing) and (min(firing) > status.finished_at or max(firing) > status.finished_at + AFTERMATH)
 
 
@@ -46,9 +50,11 @@ def as_before(view: View, draft: Draft, best: Hypothesis) -> Transition | None:
     status = view.incident.status
     end = next((entry for entry in reversed(status.timeline) if entry.outcome is not None), None)
     told = status.hypotheses[0] if status.hypotheses else None
-    if end is None or told is None or (told.cause, str(told.object)) != (best.cause, str(best.object)):
+    if end is None or told is None:
         return None
-    if _may_have_new_fix(view):
+    same_cause = (told.cause, str(told.object)) == (best.cause, str(best.object))
+    still_fires = any(alert.status is AlertStatus.FIRING for alert in view.incident.spec.alerts)
+    if still_fires and (not same_cause or _may_have_new_fix(view)):
         return None
     draft.set(phase=end.phase, outcome=end.outcome, message=end.message, finished_at=view.now, deadline=None)
     return draft.condition(ConditionType.RESOLVED, False, Reason(end.reason), end.message).done()

@@ -23,6 +23,7 @@ from incident_commander.coordinator.phases.outcome import ask_again, escalate
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.guards.past_attempts import wrote
+from incident_commander.guards.undone_by_person import describe_external_revert
 from incident_commander.planning.tried import OUT_OF_DATE
 
 STALE_REASONS = OUT_OF_DATE
@@ -204,7 +205,7 @@ def follow_undo(view: View) -> Transition:
         return draft.end(Phase.CLOSED, Outcome.ROLLED_BACK, Reason.UNDONE, message, resolved=False).done()
     measured = incident.status.verification is not None and incident.status.verification.attempt_id == attempt.id
     message = f"the plan {'did not help' if measured else 'could not be carried out whole'} and was undone"
-    message = next((step.message for step in attempt.steps if step.reason == Reason.CHANGED_BACK), message)
+    message = describe_external_revert(attempt) or message
     return ask_again(view, draft, Reason.VERIFICATION_FAILED, message)
 
 
