@@ -1,0 +1,20 @@
+apiVersion: incidentcommander.io/v1alpha1
+kind: RemediationPolicy
+metadata:
+  name: ${NAMESPACE}
+spec:
+  mode: Auto
+  match:
+    namespaces: ["${NAMESPACE}"]
+  actions: [RollbackRollout]
+  limits: {maxAttempts: 2, cooldownSeconds: 0, maxConcurrent: 20, maxPerHour: 100}
+  verification: {windowSeconds: 35, settleSeconds: 10, pollSeconds: 5}
+---
+apiVersion: incidentcommander.io/v1alpha1
+kind: ServiceProfile
+metadata:
+  name: web
+  namespace: ${NAMESPACE}
+spec:
+  users: 100
+  byHand: {minutes: "45", basis: test fixture}
