@@ -1649,6 +1649,11 @@ spec:
                       description: When that ended, or when it was looked at last.
                       type: string
                       format: date-time
+                    endUnconfirmed:
+                      description: >-
+                        True if the alerts do not show when the outage ended: they resolved during a scrape gap, or the target
+                        was not seen to recover.
+                      type: boolean
                     minutes:
                       description: For how long it was felt.
                       type: object

@@ -10,6 +10,7 @@ from incident_commander.api.meta import Model, ShortText, Text, Timestamp
 
 Number = Annotated[str, Field(pattern=r"^[0-9]{1,15}(\.[0-9]{1,6})?$")]
 """A decimal number as text: no floats are stored."""
+SOURCE_ALERT, SOURCE_INCIDENT = "alert", "Incident"
 
 
 class Estimate(Model):
@@ -28,6 +29,11 @@ class Estimate(Model):
     source: ShortText
     """What it rests on."""
 
+    @property
+    def is_measured(self) -> bool:
+        """False if the value is only the duration of the alert or the Incident."""
+        return self.source not in (SOURCE_ALERT, SOURCE_INCIDENT)
+
 
 class ByHand(Model):
     """How long it takes people to mend an incident on their own. What was avoided is held against that."""
@@ -45,6 +51,10 @@ class Impact(Model):
     """When users began to feel it, as far as that was measured; else when the first alert began to fire."""
     until: Timestamp
     """When that ended, or when it was looked at last."""
+    end_unconfirmed: bool | None = None
+    """True if the alerts do not show when the outage ended: they resolved during a scrape gap, or the target was not
+    seen to recover.
+    """
     minutes: Estimate | None = None
     """For how long it was felt."""
     failed: Estimate | None = None

@@ -1,4 +1,4 @@
-"""What an ended Incident cost is worked out once, when it is over, and a record of it is kept.
+"""What an ended Incident cost is worked out when it is over, again after a recurrence, and a record is kept.
 
 Where a person takes back later what was done, the record is corrected; what it had cost stays as it is.
 
@@ -18,17 +18,18 @@ from pydantic import ValidationError
 from incident_commander.actions.send import look
 from incident_commander.actions.write import is_done, shows
 from incident_commander.api import kinds
-from incident_commander.api.impact import Impact
+from incident_commander.api.impact import Estimate, Impact
 from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_RESTORED
 from incident_commander.api.plan import Verb
 from incident_commander.api.service_profile import ServiceProfile
+from incident_commander.coordinator.outage_end import find_failed_check, find_scrape_gap
 from incident_commander.errors import ClusterError, Forbidden, MetricsUnavailable, NotFound, Refusal
 from incident_commander.evidence import fields
 from incident_commander.history.impact import Signals, impact, profile_of
 from incident_commander.history.record import record_of
 from incident_commander.history.records import Records
-from incident_commander.history.reports.verdicts import over_at, taken_back
+from incident_commander.history.reports.verdicts import get_alerts_end, get_verified_end, taken_back
 from incident_commander.history.service_signals import service_signals
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import Clock, Cluster, Metrics, PatchType, Telemetry, Uncounted
@@ -37,6 +38,8 @@ PATIENCE = timedelta(hours=1)
 """How long the alerts of an Incident that was left to people may go on: then what it cost until now is told."""
 _LATE = timedelta(days=1)
 """What ended longer ago was over before this release, and its series may be gone."""
+_RECHECK_SECONDS = 60.0
+"""Polling interval while the alerts are resolved but recovery is not confirmed."""
 _NOT_TOUCHED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
 
 _log = structlog.get_logger(__name__)
@@ -47,9 +50,23 @@ def accounts_interest(body: Mapping[str, Any]) -> object:
     status, spec = body.get("status") or {}, body.get("spec") or {}
     if status.get("phase") not in [phase for phase in Phase if phase.terminal]:
         return None
-    if status.get("impact"):
+    if status.get("impact") and not _is_impact_outdated(body):
         return status.get("finishedAt") if spec.get("undo") else None
     return [alert.get("status") for alert in spec.get("alerts") or []]
+
+
+def _is_impact_outdated(body: Mapping[str, Any]) -> bool:
+    """Return True if an alert started or resolved after the stored impact's period, unless a fix ended the outage."""
+    until = fields.moment(body, "status", "impact", "until")
+    if until is None or fields.mapping(body, "spec", "undo") or fields.text(body, "status", "phase") == Phase.RESOLVED:
+        return False
+    times = (fields.moment(a, key) for a in fields.items(body, "spec", "alerts") for key in ("startsAt", "endsAt"))
+    return any(time is not None and time > until for time in times)
+
+
+def _get_increase(before: Estimate | None, after: Estimate | None) -> float:
+    """Return the part of a recalculated estimate that the counters do not include yet."""
+    return max(0.0, float(after.value if after else 0) - float(before.value if before else 0))
 
 
 class Accounts:
@@ -89,17 +106,29 @@ class Accounts:
             began, finished = began_at(incident), status.finished_at
             if not status.phase.terminal or began is None or finished is None or now - finished > _LATE:
                 return None
-            if status.impact is not None:
+            if status.impact is not None and not _is_impact_outdated(incident.to_json()):
                 if taken_back(incident) is not None and LABEL_RESTORED not in incident.metadata.labels:
                     await self._record(incident, status.impact, await self._profile(incident))
                 return None
-            over = over_at(incident)
-            if over is None and (waits := (finished + PATIENCE - now).total_seconds()) > 0:
-                return waits  # if its alerts are over sooner, the watch says so
-            await self._write(incident, began, max(over or now, began))
-            return None
+            return await self._settle(incident, began, (finished + PATIENCE - now).total_seconds())
 
-    async def _write(self, incident: Incident, began: datetime, until: datetime) -> None:
+    async def _settle(self, incident: Incident, began: datetime, seconds_left: float) -> float | None:
+        """Write the impact once recovery is confirmed or the wait has run out; else return the requeue delay."""
+        resolved, verified = get_alerts_end(incident), get_verified_end(incident)
+        if resolved is None and verified is None and seconds_left > 0:
+            return seconds_left  # if its alerts are over sooner, the watch says so
+        doubt = ""
+        if resolved is not None:
+            if verified is None:
+                doubt = await find_failed_check(self._cluster, self._metrics, self._clock, incident)
+            if doubt and seconds_left > 0 and incident.status.outcome is not Outcome.INCONCLUSIVE:
+                return min(seconds_left, _RECHECK_SECONDS)
+            doubt = doubt or await find_scrape_gap(self._metrics, incident)
+        until = (None if doubt else resolved) or verified or self._clock.now()
+        await self._write(incident, began, max(until, resolved or began, began), doubt)
+        return None
+
+    async def _write(self, incident: Incident, began: datetime, until: datetime, doubt: str) -> None:
         profile = await self._profile(incident)
         gap: list[str] = []
         try:
@@ -107,14 +136,19 @@ class Accounts:
         except MetricsUnavailable as error:
             _log.warning("What an Incident cost is told by its alert alone", incident=incident.key, error=str(error))
             signals, gap = Signals(1), [f"Prometheus: {error}"[:1024]]
-        cost = impact(began, until, signals, profile)
-        cost = cost.model_copy(update={"unknown": [*cost.unknown, *gap]})
-        await self._record(incident, cost, profile)
+        if doubt:
+            gap.append(f"The end of the outage was not measured: {doubt}"[:1024])
+        cost = impact(began, until, signals, profile, alerted=bool(incident.spec.alerts))
+        cost = cost.model_copy(update={"unknown": [*cost.unknown, *gap], "end_unconfirmed": bool(doubt) or None})
+        status = incident.status.model_copy(update={"impact": cost})
+        await self._record(incident.model_copy(update={"status": status}), cost, profile)
+        previous = incident.status.impact or Impact(since=began, until=began)
+        removed = dict.fromkeys(previous.to_json())
         await self._cluster.patch(
             kinds.INCIDENT,
             incident.metadata.namespace,
             incident.metadata.name,
-            {"status": {"impact": cost.to_json()}},
+            {"status": {"impact": removed | cost.to_json()}},
             patch_type=PatchType.MERGE,
             subresource="status",
             field_manager=FIELD_MANAGER_COORDINATOR,
@@ -122,8 +156,8 @@ class Accounts:
         minutes, money = cost.minutes, cost.money
         self._telemetry.felt(
             incident.spec.severity,
-            float(minutes.value) if minutes is not None else 0.0,
-            float(money.value) if money is not None else 0.0,
+            _get_increase(previous.minutes, minutes),
+            _get_increase(previous.money, money),
             money.unit if money is not None else "",
         )
 

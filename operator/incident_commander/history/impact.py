@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from fnmatch import fnmatchcase
 
-from incident_commander.api.impact import Estimate, Impact
+from incident_commander.api.impact import SOURCE_ALERT, SOURCE_INCIDENT, Estimate, Impact
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.ports import Series
@@ -42,6 +42,8 @@ class _Moment:
     at: float
     lost: float | None
     felt: bool
+    has_requests: bool
+    """True if ``lost`` comes from request metrics and is not inferred from pod readiness."""
 
 
 def profile_of(
@@ -63,12 +65,14 @@ def profile_of(
     return min(found, key=lambda pair: pair[0])[1] if found else None
 
 
-def impact(began: datetime, until: datetime, signals: Signals, profile: ServiceProfile | None) -> Impact:
+def impact(
+    began: datetime, until: datetime, signals: Signals, profile: ServiceProfile | None, *, alerted: bool = True
+) -> Impact:
     """From the first alert, or from before it where users felt it then already, until it was over."""
     name, by_hand = (profile.metadata.name, profile.spec.by_hand) if profile is not None else ("", None)
     moments = _felt_since(_moments(signals, profile), began.timestamp(), until.timestamp())
     if not moments:
-        minutes = _minutes_of_alert(began, until)
+        minutes = _estimate_unmeasured_minutes(began, until, alerted=alerted)
         why = "Requests and pods were not measured, so how much failed is not known."
         return Impact(since=began, until=until, minutes=minutes, profile=name, by_hand=by_hand, unknown=[why])
     felt = [moment for moment in moments if moment.felt]
@@ -77,6 +81,8 @@ def impact(began: datetime, until: datetime, signals: Signals, profile: ServiceP
     spent = len(felt) * signals.step / _MINUTE
     either = signals.step / _MINUTE if felt else 0.0
     since = datetime.fromtimestamp(moments[0].at, UTC) if felt else began
+    has_requests = any(moment.has_requests for moment in moments)
+    criterion = _noticed(profile) if has_requests else "no pod was ready"
     found = Impact(
         since=since,
         until=until,
@@ -84,7 +90,7 @@ def impact(began: datetime, until: datetime, signals: Signals, profile: ServiceP
             spent,
             (max(0.0, spent - either), spent + either + missing),
             "min",
-            f"{len(felt)} of {len(moments)} samples, {signals.step} s each, in which {_noticed(profile)}",
+            f"{len(felt)} of {len(moments)} samples, {signals.step} s each, in which {criterion}",
             "Prometheus",
         ),
         profile=name,
@@ -93,14 +99,18 @@ def impact(began: datetime, until: datetime, signals: Signals, profile: ServiceP
     shares = [moment.lost for moment in moments if moment.lost is not None]
     if not shares:
         return found.model_copy(update={"unknown": ["Nobody measures requests, so how many failed is not known."]})
-    found = _worth(found, shares, signals.step, missing, profile)
-    if len(shares) < len(moments):
-        why = "Where requests are not measured, money and people count time without any ready pod alone."
+    worst = max(moments, key=lambda moment: (moment.lost or 0.0, moment.has_requests))
+    peak_text = f"{max(shares):.0%} of requests failed" if worst.has_requests else "no pod was ready"
+    found = _worth(found, shares, signals.step, missing, profile, peak_text)
+    if not all(moment.has_requests for moment in moments):
+        why = "Request metrics do not cover the whole period; time without a ready pod counts as a full outage."
         return found.model_copy(update={"failed": None, "unknown": [*found.unknown, why]})
     return found
 
 
-def _worth(found: Impact, shares: Sequence[float], step: int, missing: float, profile: ServiceProfile | None) -> Impact:
+def _worth(
+    found: Impact, shares: Sequence[float], step: int, missing: float, profile: ServiceProfile | None, peak_text: str
+) -> Impact:
     """What follows from the share of requests that failed."""
     outage = sum(shares) * step / _MINUTE
     """Minutes in which all would have failed, to the same effect."""
@@ -123,7 +133,7 @@ def _worth(found: Impact, shares: Sequence[float], step: int, missing: float, pr
         unknown.append("No ServiceProfile says how many use it, and what a minute costs.")
     if spec is not None and spec.users is not None:
         hit = spec.users * peak
-        formula = f"{peak:.0%} of requests failed at worst, with {spec.users} users at a time"
+        formula = f"{peak_text} at worst, with {spec.users} users at a time"
         parts["users"] = _estimate(hit, (spec.users * mean / 100, spec.users), "users", formula, source, places=0)
     if spec is not None and spec.cost is not None:
         price = float(spec.cost.per_minute)
@@ -158,7 +168,14 @@ def _moments(signals: Signals, profile: ServiceProfile | None) -> list[_Moment]:
         nobody = unready.get(at, 0.0) >= 1.0
         share = 1.0 if nobody else lost.get(at)
         late = slow is not None and latency.get(at, 0.0) > slow
-        found.append(_Moment(at, share, nobody or late or (share is not None and share > tolerated)))
+        found.append(
+            _Moment(
+                at,
+                share,
+                nobody or late or (share is not None and share > tolerated),
+                share is not None and share == lost.get(at),
+            )
+        )
     return found
 
 
@@ -197,10 +214,11 @@ def _noticed(profile: ServiceProfile | None) -> str:
     return f"more than {share} of requests failed{late}, or no pod was ready"
 
 
-def _minutes_of_alert(began: datetime, until: datetime) -> Estimate:
+def _estimate_unmeasured_minutes(began: datetime, until: datetime, *, alerted: bool) -> Estimate:
     minutes = max(0.0, (until - began).total_seconds() / _MINUTE)
+    period, source = ("the alert fired", SOURCE_ALERT) if alerted else ("the Incident was open", SOURCE_INCIDENT)
     return _estimate(
-        minutes, (0.0, minutes), "min", "time in which the alert fired; whether users felt it is not known", "alert"
+        minutes, (0.0, minutes), "min", f"time in which {period}; whether users felt it is not known", source
     )
 
 

@@ -14,7 +14,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.api.statement import Decision
 from incident_commander.history.memory import pattern_of
-from incident_commander.history.reports.verdicts import first_end, over_at, people
+from incident_commander.history.reports.verdicts import first_end, involves_human, over_at, people
 
 
 class Record(Pattern):
@@ -36,6 +36,8 @@ class Record(Pattern):
     """What was changed was taken back."""
     people: int = 0
     """How many decided about it."""
+    human_involved: bool | None = None
+    """True if a user opened it, decided about it or was escalated to."""
     why: ShortText = ""
     """Why it was handed to people: the reason of its last entry."""
     followed: bool | None = None
@@ -45,6 +47,8 @@ class Record(Pattern):
     objected: Annotated[list[ShortText], Field(max_length=16)] = []
     """Agents that voted against it."""
     minutes: ShortText = ""
+    minutes_unmeasured: bool | None = None
+    """True if ``minutes`` is only how long the alert fired or the Incident was open."""
     money: ShortText = ""
     currency: ShortText = ""
     by_hand: ByHand | None = None
@@ -74,11 +78,13 @@ def record_of(
         changed=applied,
         undone=any(attempt.outcome is StepOutcome.UNDONE for attempt in attempts),
         people=len(people(incident)),
+        human_involved=involves_human(incident) or None,
         why=asked[-1] if asked else "",
         followed=followed,
         agreed=[vote.agent for vote in votes if vote.decision is Decision.APPROVE][:16],
         objected=[vote.agent for vote in votes if vote.decision is Decision.REJECT][:16],
         minutes=impact.minutes.value if impact.minutes is not None else "",
+        minutes_unmeasured=(impact.minutes is not None and not impact.minutes.is_measured) or None,
         money=money.value if money is not None else "",
         currency=money.unit if money is not None else "",
         by_hand=impact.by_hand,

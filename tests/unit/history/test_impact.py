@@ -115,3 +115,9 @@ def test_the_profile_that_names_a_target_goes_before_one_that_selects_it() -> No
     assert profile_of(WEB, labels, [everything, chosen, other]) is chosen
     assert profile_of(WEB, {}, [everything, chosen, other]) is everything
     assert profile_of(WEB.model_copy(update={"namespace": "else"}), labels, known) is None
+
+
+def test_a_full_outage_without_request_metrics_reports_no_failed_requests() -> None:
+    result = impact(BEGAN, UNTIL, Signals(60, unready=[series([1.0] * 10)]), WORTH)
+    assert result.failed is None
+    assert "requests failed" not in result.model_dump_json()

@@ -87,7 +87,7 @@ def held_against_people(own: Sequence[Record], records: Sequence[Record]) -> Hel
     """Each of ``own`` that was fixed against how long the same people take without the operator."""
     alike: dict[tuple[str, str, str], list[Record]] = defaultdict(list)
     for record in own:
-        if record.outcome == Outcome.REMEDIATED and record.over is not None:
+        if record.outcome == Outcome.REMEDIATED and record.over is not None and not _lacks_impact(record):
             told = record.by_hand.model_dump_json() if record.by_hand is not None else ""
             alike[record.namespace, record.cause, told].append(record)
     against: dict[Usual | None, list[timedelta]] = defaultdict(list)
@@ -96,6 +96,11 @@ def held_against_people(own: Sequence[Record], records: Sequence[Record]) -> Hel
     unknown = len(against.pop(None, []))
     found = ((before, times, before.avoided(times)) for before, times in against.items() if before is not None)
     return Held(sorted(found, key=lambda one: -one[2].time), unknown)
+
+
+def _lacks_impact(record: Record) -> bool:
+    """Return True if the record shows that user impact was zero or was not measured."""
+    return bool(record.minutes_unmeasured) or (bool(record.minutes) and not float(record.minutes))
 
 
 def times_of(some: Sequence[Record]) -> list[timedelta]:

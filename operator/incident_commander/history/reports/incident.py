@@ -10,6 +10,7 @@ from itertools import groupby
 
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import (
+    AlertStatus,
     Consensus,
     Incident,
     Outcome,
@@ -46,6 +47,11 @@ from incident_commander.history.reports.drafted import drafted
 from incident_commander.history.reports.lessons import lessons
 from incident_commander.history.reports.surroundings import Surroundings
 from incident_commander.history.reports.verdicts import (
+    get_alerts_end,
+    has_changes,
+    involves_human,
+    is_manual,
+    is_recovery_confirmed,
     lasted,
     left_to_people,
     over_at,
@@ -92,8 +98,8 @@ def incident_report(
         Section("What it looked like", plots[:1]),
         Section("What it cost", [*_cost(incident.status.impact, _avoided(incident, before))]),
         Section("Cause", [*_cause(incident), *plots[1:]]),
-        Section("What was changed before", _changed(around.changes, began_at(incident) or now)),
-        Section("What was changed to mend it", [*_changes(incident)]),
+        Section("What was changed before", _changed(around.changes, began_at(incident) or now, _name_start(incident))),
+        Section("What was changed to mend it" if has_changes(incident) else "What was planned", [*_changes(incident)]),
         Section("So that it does not come back", _list(lessons(incident, around), to_do=True)),
         Section("To be added by people", _list([Line(one) for one in _questions(incident)], to_do=True)),
         Section("Draft by a language model, to be checked", [*drafted(incident.status.explanation)]),
@@ -124,7 +130,7 @@ def markers(incident: Incident, around: Surroundings) -> list[Marker]:
         Marker(edit.version.at, "change") for edit in around.changes if edit.ref == about and edit.what != "Created"
     ]
     if (began := began_at(incident)) is not None:
-        found.append(Marker(began, "alert", Tone.BAD))
+        found.append(Marker(began, "alert" if incident.spec.alerts else "opened", Tone.BAD))
     shown = {Reason.APPLIED: ("fix", Tone.GOOD), Reason.UNDONE: ("undo", Tone.BAD)}
     found += [
         Marker(entry.at, *shown[Reason(entry.reason)]) for entry in incident.status.timeline if entry.reason in shown
@@ -188,21 +194,39 @@ def _left(incident: Incident) -> str:
     return told
 
 
-def _figures(incident: Incident) -> Iterator[Figure]:
+def _name_start(incident: Incident) -> str:
+    return "the first alert" if incident.spec.alerts else "the Incident's creation"
+
+
+def _describe_duration(incident: Incident) -> Iterator[Figure]:
+    """Yield the outage's duration if its end was confirmed, else the period that is known."""
     began, over, time = began_at(incident), over_at(incident), lasted(incident)
-    finished = incident.status.finished_at
-    if began is not None and over is not None and time is not None:
-        yield Figure(span(time), "from the first alert until it was over", f"{clock(began)} to {clock(over)}")
-    elif began is not None and finished is not None:
-        then = "a fix was recommended" if incident.status.outcome is Outcome.RECOMMENDED else "it was left to people"
-        yield Figure(span(finished - began), f"until {then}", "the alert still fired")
+    status, alerts = incident.status, incident.spec.alerts
+    if began is not None and over is not None and time is not None and is_recovery_confirmed(incident):
+        end = "it was over" if over == get_alerts_end(incident) else "it was verified healthy"
+        yield Figure(span(time), f"from {_name_start(incident)} until {end}", f"{clock(began)} to {clock(over)}")
+    elif time is not None:
+        yield Figure(span(time), "until the alerts stopped firing", "recovery was not confirmed")
+    elif began is not None and status.finished_at is not None:
+        end = "it was left to people" if left_to_people(incident) else "the Incident was closed"
+        end = "a fix was recommended" if status.outcome is Outcome.RECOMMENDED else end
+        firing = any(alert.status is AlertStatus.FIRING for alert in alerts)
+        basis = "the alert still fired" if firing else "recovery was not confirmed"
+        yield Figure(span(status.finished_at - began), f"until {end}", basis)
+
+
+def _figures(incident: Incident) -> Iterator[Figure]:
+    yield from _describe_duration(incident)
+    began = began_at(incident)
     impact = incident.status.impact
     if impact is not None and impact.money is not None:
         money = impact.money
         yield Figure(f"{money.value} {money.unit}", "estimated cost", f"{money.low} to {money.high}")
     applied = next((entry.at for entry in incident.status.timeline if entry.reason == Reason.APPLIED), None)
     if began is not None and applied is not None:
-        yield Figure(span(applied - began), "from the first alert to the first change")
+        yield Figure(span(applied - began), f"from {_name_start(incident)} to the first change")
+    if is_manual(incident):
+        yield Figure("1", "person opened it")
     claim = incident.spec.claim
     if claim is not None:
         yield Figure("1", "person took it over", claim.by)
@@ -211,7 +235,7 @@ def _figures(incident: Incident) -> Iterator[Figure]:
         yield Figure(str(len(named)), "person decided" if len(named) == 1 else "people decided", ", ".join(named))
     elif claim is None and left_to_people(incident):
         yield Figure("Nobody", "claimed it")
-    elif claim is None and finished is not None and incident.status.outcome is not Outcome.RECOMMENDED:
+    elif incident.status.outcome in (Outcome.REMEDIATED, Outcome.PREVENTED) and not involves_human(incident):
         yield Figure("Nobody", "had to do anything")
 
 
@@ -221,7 +245,7 @@ def _cost(impact: Impact | None, avoided: Sequence[str] | None) -> Iterator[Bloc
         {}
         if impact is None
         else {
-            "Felt for": impact.minutes,
+            "Felt for" if impact.minutes is not None and impact.minutes.is_measured else "Duration": impact.minutes,
             "Failed requests": impact.failed,
             "People hit": impact.users,
             "Money": impact.money,
@@ -251,8 +275,9 @@ def _avoided(incident: Incident, records: Sequence[Record]) -> Sequence[str] | N
     time, impact = lasted(incident), incident.status.impact
     if time is None or standing(incident) is None or incident.status.outcome not in ALONE:
         return None
-    told = impact.by_hand if impact is not None else None
-    people = usual(records, incident.metadata.namespace or "", incident.status.cause, told)
+    if impact is None or (impact.minutes and not (impact.minutes.is_measured and float(impact.minutes.value))):
+        return None
+    people = usual(records, incident.metadata.namespace or "", incident.status.cause, impact.by_hand)
     found = people.avoided([time]) if people is not None else None
     if people is None or found is None or not found.time:
         return None
@@ -326,13 +351,13 @@ def _cause(incident: Incident) -> Iterator[Block]:
         yield Items([Line("Could not be read", gap) for gap in status.gaps])
 
 
-def _changed(changes: Sequence[Edited], began: datetime) -> list[Block]:
+def _changed(changes: Sequence[Edited], began: datetime, start: str) -> list[Block]:
     """A diff for each change, and what is new in a list."""
     shown: list[Block] = []
     for edit in [edit for edit in changes if edit.what not in _WITHOUT_FIELDS][:_MOST_CHANGES]:
         unseen = edit.unseen()
         lines = [("", unseen)] if unseen else [("", str(one)) for one in edit.differences[:_MOST_FIELDS]]
-        title = f"{edit.ref}, {edit.said} {span(began - edit.version.at)} before the first alert"
+        title = f"{edit.ref}, {edit.said} {span(began - edit.version.at)} before {start}"
         shown.append(Diff(title, lines))
     whole = [edit for edit in changes if edit.what in _WITHOUT_FIELDS]
     if whole:

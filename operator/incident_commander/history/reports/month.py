@@ -51,7 +51,7 @@ _ENDS = {
     Outcome.REJECTED: "A person rejected the fix",
     Outcome.EXPIRED: "Nobody decided in time",
     Outcome.ROLLED_BACK: "The fix was taken back",
-    Outcome.INCONCLUSIVE: "Changed, and not measurable",
+    Outcome.INCONCLUSIVE: "Closed without a verified result",
     Outcome.ESCALATED: "Handed to people",
 }
 _NOT_TOUCHED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
@@ -142,7 +142,7 @@ def _figures(own: Sequence[Record], before: Sequence[Record]) -> Iterator[Figure
         yield Figure(f"{total:,.0f} {currency}", "estimated cost", f"known for {priced} of {len(own)}")
     prevented = sum(record.outcome == Outcome.PREVENTED for record in own)
     if prevented:
-        yield Figure(str(prevented), "prevented before anybody noticed")
+        yield Figure(str(prevented), "prevented")
 
 
 def _durations(own: Sequence[Record]) -> Iterator[Block]:
@@ -190,7 +190,9 @@ def _reasons(own: Sequence[Record]) -> Iterator[Block]:
 def _noisy(own: Sequence[Record]) -> Iterator[Block]:
     """Alerts of which most ended with nobody's help."""
     fired = Counter(name for record in own for name in record.alerts)
-    healed = Counter(name for record in own if record.outcome == Outcome.SELF_HEALED for name in record.alerts)
+    healed = Counter(
+        name for record in own if record.outcome == Outcome.SELF_HEALED and _alone(record) for name in record.alerts
+    )
     noisy = [(name, count) for name, count in healed.most_common(_MOST) if count * 2 > fired[name]]
     if noisy:
         yield Prose("Let them wait longer, or mend the rule: most of their incidents ended with nobody's help.")
@@ -214,9 +216,11 @@ def _undone(record: Record) -> str:
 
 def _cost(own: Sequence[Record]) -> Iterator[Block]:
     priced = sorted((r for r in own if r.currency), key=lambda r: -float(r.money))
-    minutes = [float(record.minutes) for record in own if record.minutes]
+    minutes = [float(record.minutes) for record in own if record.minutes and not record.minutes_unmeasured]
     if minutes:
         yield Prose(f"Users felt incidents for {span(timedelta(minutes=sum(minutes)))} in all.")
+    if unmeasured := sum(bool(record.minutes_unmeasured) for record in own):
+        yield Prose(f"User impact was not measured for {unmeasured} of {len(own)} incidents.")
     if priced:
         rows = [(_named(r), spaced(r.cause), r.minutes, f"{r.money} {r.currency}") for r in priced[:_MOST]]
         yield Table(("Incident", "Cause", "Minutes", "Estimated cost"), rows)
@@ -226,8 +230,8 @@ def _cost(own: Sequence[Record]) -> Iterator[Block]:
 def _avoided(held: Held) -> Iterator[Block]:
     if held.found:
         yield Prose(
-            f"About {span(held.total)} of incidents: for each one that was fixed, how long people usually take on "
-            "their own, less how long it took."
+            f"About {span(held.total)} of incidents: for each fixed one with measured impact, how long people "
+            "usually take on their own, less how long it took."
         )
         rows = [
             (str(len(times)), span(half(times)), span(before.half), span(avoided.time), avoided.between, before.basis)
@@ -289,7 +293,7 @@ def _judged(record: Record) -> Iterator[str]:
 
 
 def _alone(record: Record) -> bool:
-    return record.outcome in ALONE and not record.people
+    return record.outcome in ALONE and not record.people and not record.human_involved
 
 
 def _tail(times: Sequence[timedelta]) -> str:

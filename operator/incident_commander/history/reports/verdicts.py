@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from datetime import datetime, timedelta
 
+from incident_commander.api.evaluation import proves_end
 from incident_commander.api.incident import (
-    AlertStatus,
     Attempt,
     CheckResult,
     Incident,
@@ -14,12 +14,14 @@ from incident_commander.api.incident import (
     StepOutcome,
     UndoRequest,
 )
+from incident_commander.api.plan import Verb
+from incident_commander.api.reasons import Reason
 from incident_commander.history.reports.document import Tone
 from incident_commander.history.words.story import began_at
 
 _ENDS: dict[Outcome, tuple[str, Tone]] = {
     Outcome.REMEDIATED: ("Fixed, and measured to be well again", Tone.GOOD),
-    Outcome.PREVENTED: ("Prevented before anybody noticed", Tone.GOOD),
+    Outcome.PREVENTED: ("Prevented: fixed before the predicted failure", Tone.GOOD),
     Outcome.SELF_HEALED: ("Over by itself; nothing was changed", Tone.GOOD),
     Outcome.RECOMMENDED: ("Not touched: a fix was recommended to people", Tone.PLAIN),
     Outcome.REJECTED: ("Not touched: a person rejected the fix", Tone.PLAIN),
@@ -35,6 +37,7 @@ _TAKEN_BACK: dict[CheckResult | None, tuple[str, Tone]] = {
     None: ("Changed, and taken back by {} before it was measured", Tone.BAD),
 }
 """By what was measured before a person had it taken back."""
+_NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
 _PROVEN = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
 
 
@@ -49,7 +52,39 @@ def verdict(incident: Incident) -> tuple[str, Tone]:
     if outcome is Outcome.ROLLED_BACK and (undo := taken_back(incident)) is not None:
         said, tone = _TAKEN_BACK[measured(incident, incident.status.execution.attempts[-1])]
         return said.format(undo.requester), tone
-    return _ENDS[outcome]
+    changed = has_changes(incident)
+    if outcome is Outcome.INCONCLUSIVE and not changed:
+        deleted = any(condition.reason == Reason.TARGET_DELETED for condition in incident.status.conditions)
+        return f"Not touched: {'the target was deleted' if deleted else 'recovery could not be verified'}", Tone.PLAIN
+    if outcome is Outcome.SELF_HEALED and changed:
+        return "Recovered after a fix that was not verified", Tone.PLAIN
+    if outcome is Outcome.SELF_HEALED and involves_human(incident):
+        return "Healthy; the operator wrote nothing", Tone.GOOD
+    text, tone = _ENDS[outcome]
+    return text.replace("Not touched", "After an earlier attempt") if changed else text, tone
+
+
+def has_changes(incident: Incident) -> bool:
+    """Return True if any step wrote, or may have written, to the cluster."""
+    steps = (step for attempt in incident.status.execution.attempts for step in attempt.steps)
+    return any(step.verb is not Verb.NONE and step.outcome not in _NOT_WRITTEN for step in steps)
+
+
+def is_manual(incident: Incident) -> bool:
+    """Return True if a user opened the Incident, not an alert or a forecast."""
+    spec = incident.spec
+    return not (spec.alerts or spec.omitted_alerts or spec.predicted)
+
+
+def involves_human(incident: Incident) -> bool:
+    """Return True if a user opened, claimed or decided about the Incident, or was asked to act on it."""
+    asked = any(
+        entry.phase in (Phase.ESCALATED, Phase.AWAITING_APPROVAL)
+        or entry.outcome is Outcome.RECOMMENDED
+        or entry.reason == Reason.CLAIMED
+        for entry in incident.status.timeline
+    )
+    return asked or is_manual(incident) or bool(people(incident))
 
 
 def taken_back(incident: Incident) -> UndoRequest | None:
@@ -80,11 +115,30 @@ def standing(incident: Incident) -> Attempt | None:
 
 
 def over_at(incident: Incident) -> datetime | None:
-    """When its last alert was resolved, or else when it ended; None while an alert fires and people have to mend it."""
-    alerts, status = incident.spec.alerts, incident.status
-    ends = [alert.ends_at for alert in alerts if alert.status is AlertStatus.RESOLVED and alert.ends_at is not None]
-    if alerts and len(ends) == len(alerts):
-        return max(ends)
+    """Return when the outage ended: when its alerts resolved or, if that shows nothing, when recovery was verified."""
+    impact = incident.status.impact
+    unconfirmed = impact is not None and impact.end_unconfirmed
+    return (None if unconfirmed else get_alerts_end(incident)) or get_verified_end(incident)
+
+
+def get_alerts_end(incident: Incident) -> datetime | None:
+    """Return when the last alert resolved; None if one still fires, or ended for a reason other than its condition."""
+    alerts = incident.spec.alerts
+    ends = [alert.ends_at for alert in alerts if proves_end(alert) and alert.ends_at is not None]
+    return max(ends) if alerts and len(ends) == len(alerts) else None
+
+
+def is_recovery_confirmed(incident: Incident) -> bool:
+    """Return True if verification or the impact calculation saw the target healthy after the alerts resolved."""
+    if get_verified_end(incident) is not None:
+        return True
+    impact, end = incident.status.impact, over_at(incident)
+    return impact is not None and end is not None and end <= impact.until
+
+
+def get_verified_end(incident: Incident) -> datetime | None:
+    """Return when the Incident ended with a healthy target, or None if it did not."""
+    status = incident.status
     if status.outcome in _PROVEN:
         return status.finished_at
     was_over = next((entry.at for entry in status.timeline if entry.outcome in _PROVEN), None)
