@@ -1,15 +1,49 @@
-"""Which changes and past Incidents the readers of an Incident may see. Pure."""
+"""Which names, changes and past Incidents the readers of an Incident may see. Pure."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Sequence
+from typing import TypeVar
 
 from incident_commander.api.incident import Incident
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.pattern import Pattern
 from incident_commander.evidence import fields
 from incident_commander.evidence.edited import Edited
 from incident_commander.evidence.mounts import of_environment, of_volume
+from incident_commander.evidence.redaction.outbound import map_text, redact
+from incident_commander.evidence.redaction.tenancy import OTHER_NAMESPACE, SHARED_NAMESPACES
+
+T = TypeVar("T")
+
+_OBJECT_REF = re.compile(r"(?<![\w/.-])[A-Z][a-z][A-Za-z]*/([a-z0-9-]+)/([a-z0-9.-]*[a-z0-9])")
+
+
+def redact_for_audience(output: T, incident: Incident) -> T:
+    """Redact a message or report about the Incident, and hide the names of other namespaces' objects in it."""
+    allowed = {incident.metadata.namespace, OPERATOR_NAMESPACE, *SHARED_NAMESPACES}
+    objects = _list_involved_objects(incident)
+    foreign = {(namespace, name) for namespace, name in objects if namespace not in allowed}
+    if not foreign:
+        return redact(output)
+    own_names = {name for _, name in objects - foreign}
+    # A bare name without a hyphen, such as "api", is also an ordinary word.
+    patterns = [re.escape(name) for _, name in sorted(foreign) if "-" in name and name not in own_names]
+    for namespace in sorted({namespace for namespace, _ in foreign}):
+        patterns += [rf"{namespace}/[\w./-]*\w", rf"(?:(?<=-n )|(?<=namespace )){namespace}"]
+    names = re.compile(rf"(?<![\w.-])(?:{'|'.join(patterns)})(?![\w-])")
+    return redact(map_text(output, lambda text: text if text.startswith("http") else names.sub(OTHER_NAMESPACE, text)))
+
+
+def _list_involved_objects(incident: Incident) -> set[tuple[str, str]]:
+    """Return the namespace and name of each object that the Incident refers to."""
+    status = incident.status
+    refs = [str(incident.spec.target_ref), status.message, *(entry.message for entry in status.timeline)]
+    refs += [str(step.target) for step in (status.plan.steps if status.plan is not None else ())]
+    for hypothesis in status.hypotheses:
+        refs += [str(hypothesis.object), hypothesis.summary, *(citation.ref for citation in hypothesis.evidence)]
+    return set(_OBJECT_REF.findall(" ".join(refs)))
 
 
 def may_recall(past: Pattern, present: Pattern) -> bool:

@@ -26,6 +26,7 @@ from incident_commander.api.statement import Decision
 from incident_commander.evidence.authors import tool
 from incident_commander.evidence.edited import Edited
 from incident_commander.evidence.series import without_plot
+from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.memory import pattern_of, similar
 from incident_commander.history.record import Record
 from incident_commander.history.reports.by_hand import ALONE, usual
@@ -108,7 +109,7 @@ def incident_report(
         Section("How it was measured", [*_measured(incident)]),
         Section("What this report could not see", _list([Line(gap) for gap in around.gaps])),
     )
-    return Document(
+    document = Document(
         title=f"{about}{place}",
         verdict=said,
         tone=tone,
@@ -117,6 +118,7 @@ def incident_report(
         sections=[section for section in sections if section.blocks],
         footer=f"Incident {incident.key}, severity {incident.spec.severity}, as of {moment(now)}. Times are UTC.",
     )
+    return redact_for_audience(document, incident)
 
 
 def _list(lines: Sequence[Line], *, to_do: bool = False) -> list[Block]:

@@ -80,9 +80,11 @@ class Decisions:
                 await self._tell_of(incident, press, f"{press.person} is in no table of people")
                 return _UNKNOWN.format(press.person)
             choice = choose(incident, press, user, self._clock.now())
-            if isinstance(choice, str):
-                return choice
             try:
+                if isinstance(choice, str):
+                    # The response reveals the Incident's state, so the user needs permission to read it.
+                    await self._as_user(user).get(kinds.INCIDENT, press.namespace, press.name)
+                    return choice
                 await self._write(incident, user, choice)
             except Conflict:
                 continue

@@ -86,6 +86,16 @@ async def test_a_no_of_the_cluster_is_passed_on(refusal: errors.ClusterError, sa
     assert len(desk.events()) == isinstance(refusal, errors.Forbidden)
 
 
+async def test_a_user_without_access_does_not_learn_who_claimed() -> None:
+    desk = Desk({**PEOPLE, ("slack", "T1/U2"): "bob"})
+    await desk.decisions.answer(CLAIM)
+    desk.world.faults.inject(lambda: errors.Forbidden("denied"), user="bob", times=None)
+    for decision in ("Claim", "Release", "Approve"):
+        response = await desk.decisions.answer(replace(CLAIM, person="T1/U2", decision=decision))
+        assert "bob may not" in response
+        assert "ann@example.com" not in response
+
+
 async def test_a_change_in_between_has_it_looked_at_anew() -> None:
     desk = Desk()
     desk.world.faults.inject(lambda: errors.Conflict("changed"), user="ann@example.com", times=2)
