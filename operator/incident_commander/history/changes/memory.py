@@ -16,7 +16,6 @@ from incident_commander.history.changes.packing import Named
 from incident_commander.history.changes.store import Part, key_of, read_parts
 from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Cluster, Version
-from incident_commander.ports.cache import TTLCache
 
 SILENT = timedelta(minutes=12)
 """A journal says every five minutes that somebody looked, whatever changed."""
@@ -35,7 +34,7 @@ class Memory:
         self._cluster = cluster
         self._now = now
         self._namespace = namespace
-        self._parts: TTLCache[Role, list[Part]] = TTLCache(now, len(WRITERS))
+        self._parts: dict[Role, tuple[datetime, list[Part]]] = {}
 
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
         """See ``ChangeHistory``."""
@@ -79,11 +78,10 @@ class Memory:
         return [f"{' and '.join(names)}: {what}" for what, names in found.items()]
 
     async def _read(self, writer: Role) -> list[Part]:
-        now, parts = self._now(), self._parts.get(writer)
-        if parts is None:
-            parts = await read_parts(self._cluster, self._namespace, writer)
-            self._parts.put(writer, parts, now + _FRESH)
-        return parts
+        now, known = self._now(), self._parts.get(writer)
+        if known is None or now - known[0] > _FRESH:
+            known = self._parts[writer] = (now, await read_parts(self._cluster, self._namespace, writer))
+        return known[1]
 
     async def _all(self, wanted: Callable[[Named], bool]) -> list[Version]:
         return agreed(*await self._each(wanted))
