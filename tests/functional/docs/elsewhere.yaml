@@ -52,6 +52,8 @@ docs/language-models.md:
   "kubectl get incident kubepodcrashlooping-5f2c81a90d -n shop -o yaml > incident.yaml":
     runs: tests/unit/cli/test_why.py
 docs/memory.md:
+  "offset=0":
+    reason: it needs a PagerDuty account
   "kubectl incident similar kubepodcrashlooping-5f2c81a90d -n shop # when, what was tried, whether it helped, what is alike":
     runs: tests/unit/cli/test_similar.py
   "incident-commander memory import post-mortems/                      # Markdown, with all folders below":

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import csv
 import json
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import PurePath
 from typing import Any
 
 from pydantic import ValidationError
@@ -27,6 +29,20 @@ _BROKEN = 200
 """Documents: each error takes a look through all that is before it."""
 _UID = re.compile(r"[-._a-zA-Z0-9]{1,253}")
 """As a ConfigMap takes a key."""
+_JSON_START = re.compile(r'\s*(?:\{(?![{%])|(?:\[\s*)+(?:[{"\]]|\d+\s*,|\Z))')
+"""Not a Markdown link, a ``[[_TOC_]]`` or a template tag."""
+_LAST_PAGE = "last page"
+_UNSUPPORTED = frozenset(
+    {"csv", "tsv", "xls", "xlsx", "html", "htm", "xml", "pdf", "doc", "docx", "rtf", "yaml", "yml"}
+)
+_SIGNATURES = {
+    "%pdf": "PDF",
+    "pk\x03\x04": "ZIP",
+    "{\\rtf": "RTF",
+    "<!doctype": "HTML",
+    "<html": "HTML",
+    "<?xml": "XML",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,14 +56,15 @@ class Read:
 def read(name: str, content: bytes, known_by: str = "") -> Read:
     """What a file remembers. An entry that is no good costs no other. ``known_by``: where a file is, to replace it."""
     text = _text(content).replace("\r\n", "\n").replace("\r", "\n")
-    patterns, refused = [], []
-    of_json = name.endswith((".json", ".jsonl", ".ndjson")) or text.lstrip()[:1] in ("{", "[")
-    entries = _json(text) if of_json else [(name, lambda: post_mortem.pattern(name, text, known_by=known_by))]
-    for place, make in entries:
+    patterns: list[Pattern] = []
+    refused: list[str] = []
+    for place, make in _parse(name, text, known_by):
         try:
             patterns.append(_checked(make()))
         except Unusable as error:
-            refused.append(f"{place}: {error}" if place == name else f"{name}: {place}: {error}")
+            message = f"{place}: {error}" if place == name else f"{name}: {place}: {error}"
+            # Missing pages come first, because a long list is truncated.
+            refused.insert(0 if place == _LAST_PAGE else len(refused), message)
         except ValidationError as error:
             first = error.errors(include_url=False, include_context=False, include_input=False)[0]
             path = ".".join(str(part) for part in first["loc"])
@@ -72,9 +89,50 @@ def _checked(pattern: Pattern) -> Pattern:
 _Entry = tuple[str, Callable[[], Pattern]]
 
 
+def _parse(name: str, text: str, known_by: str) -> Iterator[_Entry]:
+    """Choose the format by the file's suffix, or by its content if the suffix is unknown."""
+    suffix = PurePath(name).suffix.lower().lstrip(".")
+    markdown = suffix in ("md", "markdown")
+    other = "" if markdown else _detect_unsupported(text)
+    if suffix in ("json", "jsonl", "ndjson") or (not markdown and not other and _JSON_START.match(text)):
+        yield from _json(text)
+    elif other or suffix in _UNSUPPORTED:
+        advice = "import Markdown (.md), or JSON from the PagerDuty or incident.io API"
+        yield name, _refusing(f"{other or suffix.upper()} is not supported: {advice}")
+    else:
+        yield name, lambda: post_mortem.pattern(name, text, known_by=known_by)
+
+
+def _detect_unsupported(text: str) -> str:
+    """Return the name of the text's format if it is recognisably neither Markdown nor JSON."""
+    head = text.lstrip()[:20_000]
+    for signature, name in _SIGNATURES.items():
+        if head.lower().startswith(signature):
+            return name
+    if _JSON_START.match(head) or re.match(r"#+ |---", head):
+        return ""
+    for delimiter in ",;\t":
+        rows = [row for row in csv.reader(head.splitlines(), delimiter=delimiter) if row][:20]
+        # In prose, a space follows each comma.
+        widths = [len(row) for row in rows if len(row) > 1 and not row[1].startswith(" ")]
+        if max(map(widths.count, widths), default=0) > max(1, len(rows) // 2):
+            return "CSV"
+    return ""
+
+
+def _has_more_pages(last_page: Any, entries: int) -> bool:
+    """Return True if PagerDuty's ``more`` or incident.io's total shows that the export stops early."""
+    if not isinstance(last_page, dict):
+        return False
+    paging = last_page.get("pagination_meta")
+    total = paging.get("total_record_count") if isinstance(paging, dict) and paging.get("after") else None
+    return last_page.get("more") is True or (isinstance(total, int) and entries < total)
+
+
 def _json(text: str) -> Iterator[_Entry]:
     """Of one document, of one for each line, or of several pages that were saved one after the other."""
     decoder, at, number, line, broken, whole = json.JSONDecoder(), 0, 0, 1, 0, False
+    document: Any = None
     while match := (_NEXT.match(text, at) if whole else None) or _BEGIN.search(text, at):
         line += text.count("\n", at, match.end())
         at = match.end()
@@ -96,6 +154,8 @@ def _json(text: str) -> Iterator[_Entry]:
                 yield f"entry {number}", _maker(entry)
         line += text.count("\n", at, end)
         at = end
+    if _has_more_pages(document, number):
+        yield _LAST_PAGE, _refusing("this file is incomplete: the API has more pages; import those too")
 
 
 def _entries(document: Any) -> Sequence[Any]:

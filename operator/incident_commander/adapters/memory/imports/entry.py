@@ -18,6 +18,8 @@ _ALERT = re.compile(r"\b(?:[A-Z][a-z0-9]+|[A-Z]{2,}(?=[A-Z][a-z])){2,}[A-Z]*\b")
 _TIME = re.compile(r"\b(\d{4})[-/.](\d\d)[-/.](\d\d)(?:[T ]+(\d\d:\d\d(?::\d\d)?)(?:\.\d+)? ?(Z|UTC|[+-]\d\d:?\d\d)?)?")
 _DOTTED = re.compile(r"(?<![\d.])(\d{1,2})\. ?(\d{1,2})\. ?(\d{4})\b")
 """Day, month, year: with dots nobody writes the month first."""
+_SLASHED = re.compile(r"(?<![\w/.-])(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?![\d/])")
+"""Either the day or the month comes first."""
 _MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
 _NAMED = re.compile(
     rf"\b(?:(?P<day>\d{{1,2}})(?:st|nd|rd|th)? )?(?P<month>{'|'.join(_MONTHS)})[a-z]*\.?,? "
@@ -61,27 +63,42 @@ def link(value: Any) -> list[str]:
 
 def time_in(texts: Iterable[Any]) -> datetime | None:
     """The first date in the first text that has one; of no zone, it is UTC."""
-    return next((found for text in texts for found in _times(str(text or ""))), None)
+    return next((found for text in texts for found in find_times(str(text or ""))), None)
 
 
-def _times(text: str) -> Iterator[datetime]:
+def find_times(text: str) -> list[datetime]:
+    """Return the unambiguous dates of the text, in order of appearance."""
+    return [time for _, time in sorted(_locate_times(text))]
+
+
+def find_ambiguous_date(text: str) -> str:
+    """Return the first date such as 01/02/2026, whose day and month could be swapped, or an empty string."""
+    return next((match[0] for match in _SLASHED.finditer(text) if len(_readings(match)) > 1), "")
+
+
+def _readings(match: re.Match[str]) -> set[datetime]:
+    readings = set()
+    for month, day in ((match[1], match[3]), (match[3], match[1])):
+        with suppress(ValueError):
+            readings.add(datetime(int(match[4]), int(month), int(day), tzinfo=UTC))
+    return readings
+
+
+def _locate_times(text: str) -> Iterator[tuple[int, datetime]]:
     for match in _TIME.finditer(text):
         year, month, day, clock, zone = match.groups()
         offset = "+00:00" if zone in (None, "Z", "UTC") else zone
-        try:
-            yield datetime.fromisoformat(f"{year}-{month}-{day}T{clock or '00:00'}{offset}").astimezone(UTC)
-        except (ValueError, OverflowError):
-            continue
+        with suppress(ValueError, OverflowError):
+            time = datetime.fromisoformat(f"{year}-{month}-{day}T{clock or '00:00'}{offset}")
+            yield match.start(), time.astimezone(UTC)
     for match in _DOTTED.finditer(text):
-        day, month, year = map(int, match.groups())
         with suppress(ValueError):
-            yield datetime(year, month, day, tzinfo=UTC)
+            yield match.start(), datetime(int(match[3]), int(match[2]), int(match[1]), tzinfo=UTC)
+    for match in _SLASHED.finditer(text):
+        if len(readings := _readings(match)) == 1:
+            yield match.start(), readings.pop()
     for match in _NAMED.finditer(text):
-        number = match["day"] or match["after"]
-        if number is not None:
-            try:
-                yield datetime(
-                    int(match["year"]), _MONTHS.index(match["month"][:3].lower()) + 1, int(number), tzinfo=UTC
-                )
-            except ValueError:
-                continue
+        if number := match["day"] or match["after"]:
+            month_number = _MONTHS.index(match["month"][:3].lower()) + 1
+            with suppress(ValueError):
+                yield match.start(), datetime(int(match["year"]), month_number, int(number), tzinfo=UTC)

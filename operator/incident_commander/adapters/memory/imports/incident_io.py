@@ -13,15 +13,20 @@ from incident_commander.api.pattern import Pattern
 
 KNOWN_BY = frozenset({"id", "name", "reference"})
 _OVER = frozenset({"closed", "learning"})
+_DISCARDED = frozenset({"merged", "declined", "canceled"})
 _PRACTICE = frozenset({"test", "tutorial"})
 
 
 def pattern(entry: Mapping[str, Any]) -> Pattern:
     """Raises ``Unusable``."""
     status = entry.get("incident_status")
-    category = status.get("category") if isinstance(status, Mapping) else "closed"
+    category = short(status.get("category")) if isinstance(status, Mapping) else "closed"
     name = short(entry["reference"])
-    if entry.get("mode") in _PRACTICE:
+    if entry.get("visibility", "public") != "public":
+        raise Unusable(f"{name} is private and was skipped: imported incidents are visible to other users")
+    if category in _DISCARDED:
+        raise Unusable(f"{name} was {category} in incident.io and was skipped")
+    if short(entry.get("mode")) in _PRACTICE:
         raise Unusable(f"{name} was a {entry['mode']}, and no incident")
     if category not in _OVER:
         raise Unusable(f"{name} is not over ({short(category)}): import it when it is")

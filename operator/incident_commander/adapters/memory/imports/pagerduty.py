@@ -1,4 +1,4 @@
-"""Incidents of PagerDuty, as its API answers ``GET /incidents``, with or without ``include[]=body``.
+"""Incidents of PagerDuty, as its API answers ``GET /incidents``.
 
 https://developer.pagerduty.com/api-reference/9d0b4b12e36f9-list-incidents
 """

@@ -6,13 +6,23 @@ import hashlib
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
+from datetime import datetime, timedelta
 from pathlib import PurePath
 from typing import Any
 
 import yaml
 
 from incident_commander.adapters.bundle.mixed import ObjectLoader
-from incident_commander.adapters.memory.imports.entry import Unusable, alerts_in, link, long, short, time_in
+from incident_commander.adapters.memory.imports.entry import (
+    Unusable,
+    alerts_in,
+    find_ambiguous_date,
+    find_times,
+    link,
+    long,
+    short,
+    time_in,
+)
 from incident_commander.api.causes import Cause
 from incident_commander.api.pattern import MOST_LINKS, MOST_NAMES, Pattern, Trial
 
@@ -44,7 +54,26 @@ _CALLED = re.compile(
     r"(the |an? )?(incident )?(post-? ?mortem|report|review|retrospective|rca|root cause analysis)\W*", re.IGNORECASE
 )
 """A title that says only what it is: https://sre.google/sre-book/example-postmortem/ begins so in many a copy."""
-_WHEN = ("date", "started", "began", "start", "incident date", "created", "time")
+_FOLLOW_UP = re.compile(
+    r"action items?|follow.?ups?|next steps|to.?dos?\b|lessons|prevent(ion|ive|ative)|corrective actions?|"
+    r"(future|planned|proposed|long.term) (work|fix|remediation|mitigation)|\breferences|related incidents",
+    re.IGNORECASE,
+)
+"""Headings of sections that describe neither the incident nor its fix."""
+_SECTION_WORDS = re.compile(
+    rf"(?:{'|'.join(words.pattern for words in (_FAILED, _HELPED, _CAUSE, _SUMMARY, _FOLLOW_UP))})\w*|"
+    r"\b(?:the|and|what|that|how|we|it|was|root|incident|date|executive|customer|immediate|temporary|final|"
+    r"factors|steps|things|attempts|tried|learned)\b",
+    re.IGNORECASE,
+)
+_OTHER_DATE = re.compile(
+    r"\b(?:due(?! to)|deadline|eta|last (?:updated|edited|modified)|(?:updated|reviewed|published)(?=\W*:| on))\b.*",
+    re.IGNORECASE,
+)
+_WHEN = ("incident date", "date of incident", "date", "started", "began", "start", "created", "time")
+_MAX_DATE_SPREAD = timedelta(days=7)
+"""Unlabelled dates that are further apart do not describe one incident."""
+_DATE_ADVICE = "begin it with a line such as `Date: 2026-11-30`"
 
 
 def pattern(name: str, text: str, beside: str = "", known_by: str = "") -> Pattern:
@@ -53,16 +82,14 @@ def pattern(name: str, text: str, beside: str = "", known_by: str = "") -> Patte
     ``known_by``: it takes the place of what had the same, whatever it says now. Without it that is its own address.
     """
     front, body = _front(text)
-    labels = {found["name"].strip().lower(): found["value"] for found in reversed([*_LABEL.finditer(body[:20_000])])}
+    title, sections, narrative = _sections(body)
+    labels = {m["name"].strip().lower(): m["value"] for m in reversed([*_LABEL.finditer(narrative[:20_000])])}
     said: Mapping[str, Any] = {**labels, **{str(key).lower().replace("_", " "): value for key, value in front.items()}}
-    title, sections = _sections(body)
     if _CALLED.fullmatch(title):
         title = re.split(r"(?<=[.!?])\s", sections["summary"], maxsplit=1)[0].rstrip(".") or title
     title = short(said.get("title") or title or PurePath(name).stem)
     file = PurePath(name).name
-    began = time_in([*(said.get(key) for key in _WHEN), file, title, body, beside])
-    if began is None:
-        raise Unusable("no date in it; begin it with a line such as `Date: 2026-11-30`")
+    began = _find_start({"date": sections["date"], **said}, f"{file} {title}", narrative, beside)
     if not body.strip():
         raise Unusable("nothing is written in it")
     story = " ".join(
@@ -102,26 +129,95 @@ def _front(text: str) -> tuple[Mapping[str, Any], str]:
     return (said, text[found.end() :]) if isinstance(said, dict) else ({}, text)
 
 
-def _sections(body: str) -> tuple[str, Mapping[str, str]]:
-    """The title, and what stands under headings of each meaning, in plain words."""
-    found: defaultdict[str, str] = defaultdict(str)
+def _find_start(labels: Mapping[str, Any], names: str, narrative: str, fallback: str) -> datetime:
+    """Return the labelled date, else one in the file name or title, else one in the text.
+
+    Raises ``Unusable`` instead of guessing.
+    """
+    problem = ""
+    for key in _WHEN:
+        value = str(labels.get(key) or "")
+        if ambiguous := find_ambiguous_date(value):
+            problem = f"the date {ambiguous} is ambiguous (day or month first?)"
+        elif times := find_times(value):
+            return times[0]
+        elif value and "date" in key:
+            problem = f"no date can be read from {short(value)[:40]!r}"
+        if problem:
+            break
+    if times := find_times(names):
+        return times[0]
+    if not problem:
+        narrative = _OTHER_DATE.sub("", _LINK.sub("", narrative))
+        times = find_times(narrative)
+        if ambiguous := find_ambiguous_date(f"{names} {narrative}"):
+            problem = f"the date {ambiguous} is ambiguous (day or month first?)"
+        elif times and max(times) - min(times) > _MAX_DATE_SPREAD:
+            problem = f"the date is ambiguous: the text has dates from {min(times):%F} to {max(times):%F}"
+        elif times:
+            return times[0]
+    if began := time_in([fallback]):
+        return began
+    raise Unusable(f"{problem or 'no date in it'}; {_DATE_ADVICE}")
+
+
+def _sections(body: str) -> tuple[str, Mapping[str, str], str]:
+    """Return the title, the plain text of the sections by meaning, and the Markdown without follow-up sections.
+
+    A section includes its subsections and ends at the next heading of the same or a higher level.
+    """
+    texts: defaultdict[str, list[str]] = defaultdict(list)
     bare = _FENCED.sub("", body)
     headings = [*_HEADING.finditer(bare)]
+    title, narrative = "", [bare[: headings[0].start()] if headings else bare]
+    parents: list[tuple[int, str]] = []
     for heading, after in zip(headings, [*headings[1:], None], strict=False):
-        name = heading["marked"] or heading["lined"]
-        meaning = _meaning(name)
-        if meaning:
-            found[meaning] += " " + _plain(bare[heading.end() : after.start() if after else len(bare)])
-    for label in _BOLD.finditer(bare):
-        if meaning := _meaning(label["name"]):
-            found[meaning] += " " + _plain(label["value"])
-    title = (headings[0]["marked"] or headings[0]["lined"]) if headings else ""
-    return _plain(title), defaultdict(str, {meaning: text.strip() for meaning, text in found.items()})
+        name, level = _plain(heading["marked"] or heading["lined"]), _level(heading)
+        text = bare[heading.end() : after.start() if after else len(bare)]
+        parents = [parent for parent in parents if parent[0] < level]
+        inherited = parents[-1][1] if parents else ""
+        if heading is headings[0] and not _is_section_name(name):
+            title, meaning = name, ""
+        elif inherited in ("failed", "follow-up") or (inherited and not _is_section_name(name)):
+            meaning = inherited  # "DNS resolution" below "Root cause" is still the cause
+        else:
+            meaning = _meaning(name)
+        parents.append((level, meaning))
+        texts[meaning].append(_plain(text))
+        if meaning != "follow-up":
+            narrative.append(heading[0] + text)
+    for label in _BOLD.finditer("".join(narrative)):
+        texts[_meaning(label["name"])].append(_plain(label["value"]))
+    sections = defaultdict(str, {meaning: " ".join(filter(None, parts)) for meaning, parts in texts.items()})
+    return title, sections, "".join(narrative)
+
+
+def _level(heading: re.Match[str]) -> int:
+    if heading["marked"]:
+        return len(heading[0]) - len(heading[0].lstrip("#"))
+    return 1 if heading[0].rstrip().endswith("=") else 2
+
+
+def _is_section_name(heading: str) -> bool:
+    """Return True for "Root cause" or "Immediate fix", and False for a topic such as "DNS resolution failed"."""
+    if _CALLED.fullmatch(heading):
+        return False
+    rest = _SECTION_WORDS.sub("", heading[:200])
+    return bool(_meaning(heading)) and not any(letter.isalpha() for letter in rest)
 
 
 def _meaning(heading: str) -> str:
-    known = (("failed", _FAILED), ("helped", _HELPED), ("cause", _CAUSE), ("summary", _SUMMARY))
-    return next((meaning for meaning, words in known if words.search(heading)), "")
+    if heading.lower().strip(": ") in ("date", "incident date"):
+        return "date"
+    known = (
+        ("failed", _FAILED),
+        ("helped", _HELPED),
+        ("cause", _CAUSE),
+        ("summary", _SUMMARY),
+    )
+    # "Resolution and next steps" still contains the fix; "Long-term fix" does not.
+    heading, follow_ups = _FOLLOW_UP.subn("", heading)
+    return next((meaning for meaning, words in known if words.search(heading)), "follow-up" if follow_ups else "")
 
 
 def _plain(text: str) -> str:
