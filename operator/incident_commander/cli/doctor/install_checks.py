@@ -11,6 +11,7 @@ from incident_commander.api import kinds
 from incident_commander.api.agent import Agent
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.cli.doctor import needs
+from incident_commander.cli.doctor.asking import told
 from incident_commander.cli.doctor.audit import recorded
 from incident_commander.cli.doctor.destinations import notifications, who_is_told
 from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Unread, policy_of
@@ -139,6 +140,10 @@ def rights(facts: Facts) -> Iterator[Finding]:
         yield unknown("RBAC", unread.why, "ask for `create` on subjectaccessreviews, or for system:auth-delegator")
         return
     needed, forbidden = needs.needed(facts.namespace), needs.forbidden(facts.namespace)
+    journaled = told(facts.of(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_CHANGES_RESOURCES") or ""
+    granted = needs.journal_permissions(facts.namespace, journaled)
+    needed += [right for right in forbidden if right in granted]
+    forbidden = [right for right in forbidden if right not in granted]
     lacking = [f"{_short(r.user)}: {r.verb} {r.resource}" for r in needed if answers.get(r) is False]
     beyond = [f"{_short(r.user)}: {r.verb} {r.resource}" for r in forbidden if answers.get(r) is True]
     if lacking:

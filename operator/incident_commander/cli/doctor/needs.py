@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from incident_commander.api.names import ROLES
 from incident_commander.cli.doctor.facts import Right
+from incident_commander.history.changes.watched import WRITERS
 
 SETUP = "setup"
 INSTALLING: tuple[tuple[str, str], ...] = (
@@ -59,6 +60,15 @@ def needed(namespace: str) -> list[Right]:
 def forbidden(namespace: str) -> list[Right]:
     """What none of them may have: whoever has it can decide and act alone, or read what is secret."""
     return _of_all(namespace, _FORBIDDEN)
+
+
+def journal_permissions(namespace: str, resources: str) -> list[Right]:
+    """Return the permissions that the chart grants the change journal for ``changes.resources`` (comma-separated)."""
+    return [
+        Right(service_account(namespace, f"agent-{writer.value}"), "list", resource)
+        for writer in WRITERS
+        for resource in resources.replace(",", " ").split()
+    ]
 
 
 def of_the_setup_hook(namespace: str) -> list[Right]:

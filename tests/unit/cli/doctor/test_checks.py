@@ -18,7 +18,7 @@ from incident_commander.api.meta import format_time
 from incident_commander.api.names import ANNOTATION_KEY_ID, ROLES
 from incident_commander.api.schemas import schemas
 from incident_commander.cli.doctor import cluster_checks, install_checks, monitoring_checks, needs, scope
-from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Token, Unread
+from incident_commander.cli.doctor.facts import ADMISSION_POLICIES, Facts, Right, Token, Unread
 from incident_commander.cli.doctor.finding import Finding, Verdict
 from incident_commander.cli.doctor.report import examine, healthy, report
 from incident_commander.cli.doctor.runbooks import runbooks
@@ -524,3 +524,21 @@ class TestTheReport:
         text = self.printed(installation(user=HOSTILE, breaker={"state": "Tripped", "reason": HOSTILE}))
         assert max(len(line) for line in text.splitlines()) <= 80
         assert "\x1b" not in text
+
+
+@pytest.mark.parametrize(
+    ("resources", "accounts", "verdict"),
+    [
+        ("certificates.cert-manager.io,secrets", ["agent-detection", "agent-verification"], Verdict.OK),
+        ("secrets", ["agent-detection", "agent-verification", "executor"], Verdict.FAIL),
+        ("secrets", ["agent-detection"], Verdict.FAIL),
+        ("sealedsecrets.bitnami.com", ["agent-detection", "agent-verification"], Verdict.FAIL),
+    ],
+)
+def test_only_the_journal_agents_may_list_secrets_and_only_if_configured(
+    resources: str, accounts: list[str], verdict: Verdict
+) -> None:
+    container = {"env": [{"name": "INCIDENT_COMMANDER_CHANGES_RESOURCES", "value": resources}]}
+    facts = installation(objects={kinds.DEPLOYMENT: [{"spec": {"template": {"spec": {"containers": [container]}}}}]})
+    granted = {Right(needs.service_account(NAMESPACE, name), "list", "secrets"): True for name in accounts}
+    assert the("RBAC", install_checks.rights(replace(facts, rights={**facts.rights, **granted}))).verdict is verdict
