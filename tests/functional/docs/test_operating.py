@@ -11,6 +11,10 @@ import yaml
 
 from charts.helm import template
 from incident_commander.api import kinds
+from incident_commander.guards.gather import ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP
+from incident_commander.history import imported, records
+from incident_commander.history.changes.watched import WRITERS, store_names
+from incident_commander.llm import ledger
 from tests.functional.docs.blocks import of_scene
 from tests.functional.docs.shell import Shell
 from tests.functional.house import House
@@ -96,6 +100,42 @@ def test_a_cluster_is_set_up_by_plain_files_its_keys_rotated_backed_up_restored_
     assert "incidentcommander" not in bare.command("kubectl get crds")
     run(bare, "plain-files", "removing")
     assert "incidentcommander" not in bare.command("kubectl get crds")
+
+
+def test_a_restore_brings_back_service_profiles_and_all_state(bare: Shell) -> None:
+    run(bare, "plain")
+    journals = [name for writer in WRITERS for name in store_names(writer)]
+    names = [ATTEMPTS_CONFIG_MAP, BREAKER_CONFIG_MAP, ledger.NAME, *records.NAMES, *imported.NAMES, *journals]
+    config_maps = [
+        kinds.CONFIG_MAP.body(
+            metadata={"name": name, "labels": {"a": "b"}, "annotations": {"month": "2026-03"}},
+            # Larger than the annotation of a client-side apply may be.
+            data={"state": "x" * 300_000 if name == ATTEMPTS_CONFIG_MAP else name},
+            binaryData={"0": "AP8="},
+        )
+        for name in (*names, "incident-commander-owned-by-helm")
+    ]
+    (bare.folder / "seed.yaml").write_text(yaml.safe_dump_all(config_maps))
+    bare.command("kubectl create -n incident-commander -f seed.yaml")
+    bare.command("kubectl create namespace shop && kubectl create -f deploy/samples/serviceprofile.yaml")
+    listing = "kubectl get configmaps -n incident-commander -l a=b -o json"
+    state, profiles = _contents(bare.command(listing)), _specs(bare.command("kubectl get serviceprofiles -A -o yaml"))
+    assert profiles
+
+    bare.run(of_scene("backup")[0])
+    run(bare, "chart-removing")
+    assert not _contents(bare.command(listing))
+    run(bare, "restore")
+
+    assert _contents(bare.command(listing)) == {name: state[name] for name in names}
+    assert _specs(bare.command("kubectl get serviceprofiles -A -o yaml")) == profiles
+
+
+def _contents(listed: str) -> dict[str, object]:
+    return {
+        item["metadata"]["name"]: (item["metadata"]["annotations"], item["data"], item["binaryData"])
+        for item in json.loads(listed)["items"]
+    }
 
 
 def _specs(listed: str) -> object:
