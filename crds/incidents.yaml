@@ -2240,6 +2240,37 @@ spec:
                       description: When it was given.
                       type: string
                       format: date-time
+                problem:
+                  description: >-
+                    The observed state of the underlying problem, which can outlast the Incident. Pages follow it.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  properties:
+                    initialSeverity:
+                      description: >-
+                        Severity at which notifications were first routed. A higher spec.severity routes them again.
+                      type: string
+                      enum: [Critical, Warning, Info]
+                    silencedSince:
+                      description: Since when every firing alert has been silenced in Alertmanager.
+                      type: string
+                      format: date-time
+                    healthySince:
+                      description: Since when the alerts have been inactive and the target healthy or deleted.
+                      type: string
+                      format: date-time
+                    recoveredAt:
+                      description: When the recovery had lasted long enough to resolve pages.
+                      type: string
+                      format: date-time
+                    resumedAt:
+                      description: When a silence last ended, or the problem recurred after a recovery.
+                      type: string
+                      format: date-time
+                    message:
+                      description: The evidence for the recovery.
+                      type: string
+                      maxLength: 1024
                 delivered:
                   description: >-
                     By destination of messages, up to which serial number of the timeline it has what it was to get.
@@ -2270,6 +2301,20 @@ spec:
                         description: When it got the report, or refused it.
                         type: string
                         format: date-time
+                      page:
+                        description: >-
+                          State of a destination's page. Digested: triggered as part of a digest. Retriggered: triggered although
+                          the Incident was already acknowledged.
+                        type: string
+                        enum: [NotPaged, Triggered, Digested, Acknowledged, Retriggered, Resolved]
+                      severity:
+                        description: Severity of its last page.
+                        type: string
+                        enum: [Critical, Warning, Info]
+                      digest:
+                        description: ID of the digest whose page stays open for this Incident.
+                        type: string
+                        maxLength: 256
                 recorded:
                   description: By sink of audit events, how much it has.
                   type: object

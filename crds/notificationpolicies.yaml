@@ -141,7 +141,8 @@ spec:
                           type: string
                           enum: [Opened, Acting, ApprovalRequired, Escalated, Recommended, Undone, Claimed, Ended]
                       followUp:
-                        description: Tell it that an Incident is over, too, where it was told anything of it.
+                        description: >-
+                          Acknowledge and resolve its pages, and report the end of every Incident that it was notified of.
                         type: boolean
                         default: true
                       report:

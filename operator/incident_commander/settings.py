@@ -120,6 +120,9 @@ class Settings:
     """NOTIFY_LINKS: Of the same: where messages lead to, as ``Dashboard=https://grafana.example/d/1?ns={namespace}``;
     several are separated by commas. ``{namespace}``, ``{name}``, ``{kind}``, ``{target}``, ``{alert}`` and
     ``{runbook}`` are those of the Incident."""
+    alertmanager_url: str | None = field(default=None, kw_only=True, repr=False)
+    """ALERTMANAGER_URL: The Alertmanager from which the coordinator reads silences. Without it, silences do not pause
+    paging."""
     language_models_file: Path | None = None
     """LANGUAGE_MODELS_FILE: Of the coordinator: YAML with the language models that may explain Incidents, and what they
     may cost; read at the start. Without it none is asked."""
@@ -180,6 +183,7 @@ class Settings:
             keep_days=_number("KEEP_DAYS", text("KEEP_DAYS") or "30"),
             keep_count=_number("KEEP_COUNT", text("KEEP_COUNT") or "2000"),
             notify_format=notify,
+            alertmanager_url=text("ALERTMANAGER_URL") or None,
             notify_links=_pairs("NOTIFY_LINKS", text("NOTIFY_LINKS"), "Dashboard=https://grafana.example/d/1"),
             health_bind=Address.parse(text("HEALTH_BIND") or "0.0.0.0:8081", "HEALTH_BIND"),
             log_level=LogLevel(level.lower()),

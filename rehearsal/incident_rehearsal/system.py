@@ -25,6 +25,7 @@ from incident_commander.api.plan import ActionName
 from incident_commander.api.policy import Mode, RemediationPolicy, RemediationPolicySpec
 from incident_commander.api.role import Role
 from incident_commander.consensus.keys import SigningKey
+from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.coordinator.reconciler import Coordinator
 from incident_commander.executor.reconciler import Executor, ExecutorSettings
 from incident_commander.gateway.alerts.receiver import Receiver
@@ -84,6 +85,8 @@ class RehearsedSystem:
             self._install(role)
         self.engine.add(COORDINATOR, self._coordinator)
         self.engine.add(EXECUTOR, self._executor)
+        if destinations:
+            self.engine.add("problem-monitor", self._problem_monitor)
         for name in destinations:
             self.engine.add(f"{NOTIFIER}-{name}", partial(self._delivery, name))
         for role in roles:
@@ -140,6 +143,10 @@ class RehearsedSystem:
             settled=lambda incident: settled(self.rules, incident, self.destinations, self.world.clock.now()),
             doubts=lambda: self.doubts,
         )
+
+    def _problem_monitor(self) -> ProblemMonitor:
+        world, user = self.world, service_account(COORDINATOR)
+        return ProblemMonitor(world.cluster(user), world.metrics(user), world.clock, world.alertmanager.alert_states)
 
     def _delivery(self, name: str) -> Delivery:
         """It has the coordinator's identity, and can die alone."""

@@ -185,6 +185,8 @@ async def test_a_flood_of_messages_that_nobody_takes_holds_up_no_fix() -> None:
     pagers = Pager(), Busy()
     systems = [RehearsedSystem(World(5), policies=[policy(Mode.AUTO)], destinations={"pager": p}) for p in pagers]
     for system in systems:
+        # The simulator runs one reconcile at a time, so the monitor's polls would be counted as time to fix.
+        system.engine.stop("problem-monitor")
         flood(system)
     taken, refused = [await seconds_to_fix(system) for system in systems]
     assert refused == pytest.approx(taken, abs=2)

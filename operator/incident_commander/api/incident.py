@@ -28,6 +28,7 @@ from incident_commander.api.meta import (
     Timestamp,
 )
 from incident_commander.api.names import API_VERSION, LABEL_RESTORED
+from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.plan import MAX_STEPS, ActionName, FieldValue, Operation, Plan, Verb
 from incident_commander.api.statement import Assessment, Decision, Forecast, Hypothesis, Severity
 
@@ -535,6 +536,11 @@ class Told(Model):
     """Serial number of the timeline's entry that it could not be told of; left out where it has everything."""
     reported: Timestamp | None = None
     """When it got the report, or refused it."""
+    page: PageState | None = None
+    severity: Severity | None = None
+    """Severity of its last page."""
+    digest: ShortText | None = None
+    """ID of the digest whose page stays open for this Incident."""
 
 
 class Recorded(Model):
@@ -615,6 +621,7 @@ class IncidentStatus(Model):
     """The story, in order."""
     impact: Impact | None = None
     explanation: Explanation | None = None
+    problem: Problem | None = None
     delivered: Annotated[dict[str, int], Field(max_length=16)] = {}
     """By destination of messages, up to which serial number of the timeline it has what it was to get."""
     told: Annotated[dict[str, Told], Field(max_length=16)] = {}

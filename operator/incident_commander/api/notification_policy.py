@@ -81,7 +81,7 @@ class Notify(Model):
     what was done was taken back. Claimed: a person took it over. Ended: it is over.
     """
     follow_up: bool = True
-    """Tell it that an Incident is over, too, where it was told anything of it."""
+    """Acknowledge and resolve its pages, and report the end of every Incident that it was notified of."""
     report: bool = True
     """Attach the report about an Incident once it is over, where that destination takes files: Slack by an app, and
     e-mail.

@@ -137,6 +137,9 @@ class Coordinator:
         """What is written with a decision, and is no part of it."""
         delivered = self._delivered(incident, after)
         found: dict[str, Any] = {"delivered": delivered} if delivered else {}
+        routed = after.problem is not None and after.problem.initial_severity is not None
+        if self._destinations and not routed and not incident.status.phase.terminal:
+            found["problem"] = {"initialSeverity": incident.spec.severity.value}
         # Renewed only in the write that asks for plans: who proposes and who votes must see one order.
         doubts = [*self._doubts()] if after.planning_serial > incident.status.planning_serial else after.doubts
         causes = {str(one.cause) for one in after.hypotheses}

@@ -4,22 +4,24 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from types import MappingProxyType
 from typing import TypeVar
 
 import structlog
 
-from incident_commander.api.incident import Incident, Told
+from incident_commander.api.incident import Incident
 from incident_commander.api.notification_policy import FOR_PEOPLE
+from incident_commander.api.paging import PageState
 from incident_commander.errors import NotDelivered
 from incident_commander.notifier.crowd import Crowd
+from incident_commander.notifier.digest_pages import DigestPages
 from incident_commander.notifier.last_change import last_changes
 from incident_commander.notifier.ledger import Ledger, Mark
-from incident_commander.notifier.messages import digest_of, notice_of
+from incident_commander.notifier.messages import digest_of, digest_recovery, notice_of
 from incident_commander.notifier.patience import PATIENCE, Patience
-from incident_commander.notifier.schedule import REMINDER, Call, Rules, calls, told_at
+from incident_commander.notifier.schedule import Call, Rules, calls, digest_to_leave, record_delivery, wants_follow_up
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Destination, Notice, Telemetry
 
 _LONGEST_THREAD = 256
@@ -44,6 +46,11 @@ class _Message:
     def since(self) -> datetime:
         """When it was to be sent."""
         return min(call.since for _, call in self.about)
+
+    @property
+    def resolves_page(self) -> bool:
+        """Return True if dropping the message would leave a page open."""
+        return len(self.about) == 1 and self.about[0][1].effect is PageState.RESOLVED
 
 
 class Delivery:
@@ -74,6 +81,8 @@ class Delivery:
         self._history = history
         self._ledger = Ledger(name, cluster, clock)
         self._crowd = Crowd()
+        self._digest_pages = DigestPages(name, cluster)
+        self._digest_lock = asyncio.Lock()
         self._patience = Patience()
 
     @property
@@ -93,11 +102,17 @@ class Delivery:
         incident = await self._ledger.read(namespace, name)
         if incident is None:
             return None
+        try:
+            incident = await self._leave_digest(rules, incident)
+        except NotDelivered as error:
+            self._patience.failed(str(error), error.retry_after, self._clock.now())
+            return self._patience.rest(self._clock.now()).total_seconds()
         while pending := calls(rules, incident, self._name, now := self._clock.now()):
             call = next((call for call in pending if call.at <= now), None)
             if call is None:
                 return (min(call.at for call in pending) - now).total_seconds()
-            gathered = self._crowd.wait((namespace, name), call.digest, now)
+            digest = call.digest if self._can_digest(incident) else None
+            gathered = self._crowd.wait((namespace, name), digest, now)
             if gathered is not None:
                 return gathered.total_seconds() if gathered else await self._send_together(rules, now)
             message = await self._message(incident, call)
@@ -108,10 +123,38 @@ class Delivery:
         await self._ledger.settle(incident)
         return None
 
+    def _can_digest(self, incident: Incident) -> bool:
+        """Return False if the Incident has its own page or thread, which only its own messages can update."""
+        told = self._ledger.mark(incident).told
+        has_page = told.page.is_open and told.page is not PageState.DIGESTED if told.page else told.at is not None
+        return not told.thread and not has_page
+
+    async def _leave_digest(self, rules: Rules, incident: Incident) -> Incident:
+        """Resolve a digest's page with its last Incident. Raises ``NotDelivered`` if that should be retried."""
+        if (digest := digest_to_leave(incident, self._name)) is None:
+            return incident
+        async with self._digest_lock:
+            follow_up = wants_follow_up(rules, incident, self._name)
+            if follow_up and await self._digest_pages.is_last_member(digest, incident):
+                await self._resolve_digest(digest)
+            mark = self._ledger.mark(incident)
+            self._ledger.remember(incident, Mark(mark.serial, mark.told.model_copy(update={"digest": None})))
+            return await self._ledger.store(incident)
+
+    async def _resolve_digest(self, digest: str) -> None:
+        try:
+            await self._destination.send(digest_recovery(digest, self._clock.now()), f"{digest}/resolved", "")
+        except NotDelivered as error:
+            self._telemetry.notified("Failed")
+            _log.error("Cannot resolve a digest's page", destination=self._name, problem=str(error))
+            if not error.final:
+                raise
+        else:
+            self._patience.worked()
+            self._telemetry.notified("Sent")
+
     async def _message(self, incident: Incident, call: Call) -> _Message:
-        key = f"{incident.metadata.uid}/{call.serial}"
-        if call.event == REMINDER:
-            key += f"/{call.since:%Y%m%dT%H%M%SZ}"
+        key = f"{incident.metadata.uid}/{call.serial}{call.key_suffix}"
         history = self._history if call.event in FOR_PEOPLE else None
         changed = await last_changes(history, incident) if history is not None else ()
         notice = notice_of(incident, call.serial, call.event, self._clock.now(), self._links, changed)
@@ -136,15 +179,20 @@ class Delivery:
         for some in _batches(waited):
             for incident in await asyncio.gather(*(self._ledger.read(*key) for key in some)):
                 due = [c for c in calls(rules, incident, self._name, now) if c.at <= now] if incident else []
-                found += [(incident, due[-1])] if incident and due else []
+                found += [(incident, due[-1])] if incident and due and self._can_digest(incident) else []
         if len(found) < 2:
             return await self._message(*found[0]) if found else None
         notice = digest_of([(incident, call.serial, call.event) for incident, call in found], now)
-        return _Message(notice, notice.uid, tuple(found))
+        paged = [self._ledger.mark(incident).told.digest for incident, c in found if c.effect is PageState.TRIGGERED]
+        # A digest that adds no Incident repeats an open page: a new page would have no member to resolve it.
+        page = paged[0] if paged and all(paged) else None
+        key = notice.uid + max(call.key_suffix for _, call in found)
+        return _Message(replace(notice, uid=page or notice.uid), key, tuple(found))
 
     def _again(self, message: _Message) -> float:
         """In how many seconds to try a message again."""
-        return self._patience.again(message.since, self._clock.now()).total_seconds()
+        now = self._clock.now()
+        return self._patience.again(now if message.resolves_page else message.since, now).total_seconds()
 
     async def _over(self, message: _Message) -> bool:
         """Try to send it; whether it is sent, or given up."""
@@ -161,13 +209,17 @@ class Delivery:
         self._telemetry.delivered(self._name, (now - message.since).total_seconds())
         _log.info("A message was sent", **about)
         for incident, call in message.about:
-            kept = thread if alone and len(thread) <= _LONGEST_THREAD else self._ledger.mark(incident).told.thread
-            self._ledger.remember(incident, Mark(call.serial, Told(at=told_at(call, now), thread=kept)))
+            told = record_delivery(incident, self._ledger.mark(incident).told, call, now)
+            if alone and len(thread) <= _LONGEST_THREAD:
+                told = told.model_copy(update={"thread": thread})
+            elif not alone and call.effect is PageState.TRIGGERED:
+                told = told.model_copy(update={"page": PageState.DIGESTED, "digest": told.digest or notice.uid})
+            self._ledger.remember(incident, Mark(call.serial, told))
         return True
 
     async def _failed(self, message: _Message, error: NotDelivered, about: dict[str, str]) -> bool:
         now = self._clock.now()
-        given_up = error.final or now - message.since > PATIENCE
+        given_up = error.final or (now - message.since > PATIENCE and not message.resolves_page)
         if error.final:
             self._patience.problem = str(error)
         if not (error.final or self._patience.failed(str(error), error.retry_after, now) or given_up):
@@ -180,8 +232,8 @@ class Delivery:
             if mark.told.missed != call.serial:
                 await self._ledger.complain(incident, call.serial, str(error))
             if given_up or mark.told.missed != call.serial:
-                heard = {"at": told_at(call, now)} if given_up else {}
-                missed = mark.told.model_copy(update={"missed": call.serial, **heard})
+                told = record_delivery(incident, mark.told, call, now) if given_up else mark.told
+                missed = told.model_copy(update={"missed": call.serial})
                 self._ledger.remember(incident, Mark(call.serial if given_up else mark.serial, missed))
         return given_up
 

@@ -58,7 +58,7 @@ class Ledger:
         mark = self._unstored.get(incident.metadata.uid)
         if mark is None:
             return incident
-        told = {"missed": None, **mark.told.to_json()}
+        told = {"missed": None, "digest": None, **mark.told.to_json()}
         with contextlib.suppress(NotFound):
             await self._patch(
                 incident, {"delivered": {self._destination: mark.serial}, "told": {self._destination: told}}

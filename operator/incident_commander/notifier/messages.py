@@ -12,9 +12,11 @@ from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.notification_policy import NotificationEvent as Event
+from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.evidence.fields import parse_moment
+from incident_commander.guards.past_attempts import wrote
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.citations import where
 from incident_commander.history.words.commands import in_a_sentence
@@ -22,7 +24,7 @@ from incident_commander.history.words.differences import changes
 from incident_commander.history.words.plans import in_words, step_in_words, votes_in_words
 from incident_commander.history.words.text import duration
 from incident_commander.notifier.links import links_of
-from incident_commander.notifier.schedule import REMINDER
+from incident_commander.notifier.pages import RECOVERED, REMINDER, SILENCED, USER_DECISIONS, page_effect
 from incident_commander.ports import Notice
 
 _EVIDENCE, _CHANGES, _LONGEST = 2, 3, 160
@@ -46,7 +48,6 @@ _ENDS: Mapping[Outcome, str] = {
     Outcome.SELF_HEALED: "Well again by itself; nothing was changed.",
     Outcome.REJECTED: "The plan was rejected; nothing was changed.",
     Outcome.ROLLED_BACK: "What was changed is as it was before.",
-    Outcome.INCONCLUSIVE: "Something was changed, and nothing shows whether it helped: look at it.",
     Outcome.EXPIRED: "Nobody decided in time; nothing was changed.",
 }
 
@@ -69,8 +70,13 @@ def notice_of(
     asked = status.approval.expires_at if status.approval is not None and still else None
     act_by = asked if entry.phase is Phase.AWAITING_APPROVAL else None
     message = _verdict(incident, entry, (status.message if still else entry.message).partition(_NOT_PROPOSED)[0])
+    problem, at = status.problem or Problem(), entry.at
+    if event == RECOVERED:
+        message, at = problem.message, problem.recovered_at or now
+    elif event == SILENCED:
+        message, at = "All firing alerts are silenced in Alertmanager; paging is paused.", problem.silenced_since or now
     said = _plan(incident, plan) if plan is not None and event != Event.OPENED else ""
-    why = said if event not in (Event.ENDED, Event.UNDONE) else ""
+    why = said if event not in (Event.ENDED, Event.UNDONE, RECOVERED) else ""
     explained = bool(why) or event == Event.ESCALATED
     return Notice(
         event=event,
@@ -87,7 +93,7 @@ def notice_of(
         plan=said,
         plan_digest=plan.digest if plan is not None else "",
         policy=status.policy,
-        at=entry.at,
+        at=at,
         act_by=act_by,
         wanted=_wanted(incident, entry, event, act_by, now),
         evidence=tuple(_evidence(incident, f"{message} {said}")) if explained else (),
@@ -97,7 +103,7 @@ def notice_of(
         impact=_impact(status.impact) or (_standing(incident) if explained else "") if still else "",
         blast_radius=describe_blast_radius(plan) if why else "",
         links=links_of(incident, links),
-        decisions=tuple(_decisions(incident, act_by)) if still else (),
+        decisions=tuple(_decisions(incident, act_by)) if still and event != RECOVERED else (),
     )
 
 
@@ -112,13 +118,20 @@ def digest_of(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Noti
         for n in notices
     ]
     more = [f"and {len(lines) - _NAMED} more"] if len(lines) > _NAMED else []
+    effects = {
+        page_effect(event, entry)
+        for incident, serial, event in about
+        for entry in incident.status.timeline
+        if entry.serial == serial
+    }
+    pages = PageState.TRIGGERED in effects
     return Notice(
         event="Digest",
         namespace="",
         name="",
         uid=f"digest/{hashlib.sha256(names.encode()).hexdigest()[:32]}",
         severity=notices[0].severity,
-        phase="",
+        phase=Phase.CLOSED.value if effects == {PageState.RESOLVED} else "",
         outcome="",
         target=f"{len(notices)} Incidents",
         alert="",
@@ -128,8 +141,30 @@ def digest_of(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Noti
         plan_digest="",
         policy="",
         at=now,
-        wanted="They came at once: look for what they have in common first.",
+        wanted="They came at once: look for what they have in common first." if pages else "",
+        informational=not pages,
         evidence=(*lines[:_NAMED], *more),
+    )
+
+
+def digest_recovery(digest: str, now: datetime) -> Notice:
+    """Build the message that resolves a digest's page."""
+    return Notice(
+        event=RECOVERED,
+        namespace="",
+        name="",
+        uid=digest,
+        severity=Severity.INFO.value,
+        phase="",
+        outcome="",
+        target="all Incidents of a digest",
+        alert="",
+        cause="",
+        message="No Incident in the digest needs attention any more.",
+        plan="",
+        plan_digest="",
+        policy="",
+        at=now,
     )
 
 
@@ -139,15 +174,27 @@ def _verdict(incident: Incident, entry: TimelineEntry, said: str) -> str:
         alerts = [alert.annotations for alert in incident.spec.alerts]
         return next((told[key] for told in alerts for key in ("summary", "description") if told.get(key)), said)
     cause = incident.status.hypotheses[0].summary if incident.status.hypotheses else ""
+    if entry.outcome is Outcome.INCONCLUSIVE:
+        return said
     if entry.outcome is not None and entry.outcome in _ENDS and entry.phase is not Phase.ESCALATED:
+        if entry.outcome in (Outcome.SELF_HEALED, Outcome.REJECTED) and _has_written(incident):
+            return said
         return " ".join(filter(None, [_ENDS[entry.outcome], cause and f"It was: {cause}"]))
     if entry.phase is Phase.ESCALATED:
         return f"{said}. It is: {cause}" if cause and cause not in said and entry.outcome is Outcome.EXPIRED else said
     return said if entry.phase is None else cause or said
 
 
+def _has_written(incident: Incident) -> bool:
+    return any(attempt.steps and wrote(attempt) for attempt in incident.status.execution.attempts)
+
+
 def _wanted(incident: Incident, entry: TimelineEntry, event: str, act_by: datetime | None, now: datetime) -> str:
     """What is wanted of people, or what happens next without them."""
+    if event == RECOVERED:
+        return ""
+    if entry.phase is Phase.CLOSED and entry.outcome in USER_DECISIONS:
+        return "No further automatic remediation will be attempted. Open pages resolve when the workload recovers."
     claim, plan = incident.spec.claim, incident.status.plan
     waits = f"Nobody has answered for {duration(now - entry.at)}. " if event == REMINDER and claim is None else ""
     if claim is not None and (event == Event.CLAIMED or act_by or entry.phase is Phase.ESCALATED):

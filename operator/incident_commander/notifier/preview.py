@@ -17,7 +17,7 @@ from incident_commander.api.incident import (
 from incident_commander.api.meta import ObjectMeta, TargetRef
 from incident_commander.api.notification_policy import NotificationEvent
 from incident_commander.api.statement import Severity
-from incident_commander.notifier.schedule import EXAMPLES, Call, Rules, calls, meanings, told_at
+from incident_commander.notifier.schedule import EXAMPLES, Call, Rules, calls, meanings, record_delivery
 
 
 def preview(
@@ -60,8 +60,9 @@ def example(event: NotificationEvent, severity: Severity, namespace: str, now: d
 
 def _told(incident: Incident, destination: str, call: Call, now: datetime) -> Incident:
     status = incident.status
+    told = status.told.get(destination, Told())
     marks = {
         "delivered": status.delivered | {destination: max(status.delivered[destination], call.serial)},
-        "told": status.told | {destination: Told(at=told_at(call, now))},
+        "told": status.told | {destination: record_delivery(incident, told, call, now)},
     }
     return incident.model_copy(update={"status": status.model_copy(update=marks)})

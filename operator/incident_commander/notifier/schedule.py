@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
 from fnmatch import fnmatchcase
 from typing import Any
@@ -21,11 +21,14 @@ from incident_commander.api.notification_policy import (
     named,
 )
 from incident_commander.api.notification_policy import NotificationEvent as Event
+from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.reasons import Reason
 from incident_commander.history.timeline import last_serial, since
+from incident_commander.intake.severity import highest
+from incident_commander.notifier import pages
 from incident_commander.notifier.quiet_hours import heard_at
 
-REMINDER = "Reminder"
+REMINDER = pages.REMINDER
 REMINDED_FOR = timedelta(days=1)
 _LEAST = timedelta(minutes=1)
 """Between reminders, whatever a policy says that no API server has checked."""
@@ -61,6 +64,10 @@ class Call:
     digest: Digest | None = None
     waited: bool = False
     """It is told later than it happened, because of quiet hours."""
+    effect: PageState | None = None
+    """The state that the message puts the page in; None if it is informational."""
+    key_suffix: str = ""
+    """Distinguishes the idempotency keys of several messages about one timeline entry."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,14 +95,41 @@ def calls(rules: Rules, incident: Incident, destination: str, now: datetime) -> 
     if destination not in incident.status.delivered:
         return []
     found: dict[int, Call] = {}
-    for policy in rules.of(incident):
-        for call in _of_policy(policy, incident, destination, now):
-            known = found.get(call.serial)
-            if known is None or call.at < known.at:
-                found[call.serial] = call
+    desired = pages.desired_page(incident)
+    routed = [call for policy in rules.of(incident) for call in _of_policy(policy, incident, destination, now)]
+    for call in (*_suppress_pages(routed, desired), *_update_page(rules, incident, destination, desired, now)):
+        known = found.get(call.serial)
+        if known is None or call.at < known.at:
+            found[call.serial] = call
     ordered = [found[serial] for serial in sorted(found)]
     # Of what waited through the night people read the end of the story.
     return [call for n, call in enumerate(ordered) if not call.waited or not any(c.waited for c in ordered[n + 1 :])]
+
+
+def record_delivery(incident: Incident, told: Told, call: Call, now: datetime) -> Told:
+    """Return a destination's record after it has received the call."""
+    page = told.page or (PageState.NOT_PAGED if told.at is None else PageState.TRIGGERED)
+    severity = told.severity
+    if call.effect is PageState.TRIGGERED:
+        desired, severity = pages.desired_page(incident), incident.spec.severity
+        overrides = desired is not None and desired.state is PageState.ACKNOWLEDGED and call.since >= desired.since
+        page = PageState.RETRIGGERED if overrides else PageState.TRIGGERED
+    elif call.effect is PageState.RESOLVED or (call.effect is not None and page.is_open):
+        page = call.effect
+    return told.model_copy(update={"at": told_at(call, now), "missed": None, "page": page, "severity": severity})
+
+
+def wants_follow_up(rules: Rules, incident: Incident, destination: str) -> bool:
+    """Return False only if the destination opted out. A page outlives the route that triggered it."""
+    routes = [n for policy in rules.of(incident) for n in policy.spec.notify if n.destination == destination]
+    return not routes or any(route.follow_up or Event.ENDED in route.events for route in routes)
+
+
+def digest_to_leave(incident: Incident, destination: str) -> str | None:
+    """Return the ID of the digest whose page this Incident no longer needs to keep open."""
+    desired = pages.desired_page(incident)
+    resolved = desired is not None and desired.state is PageState.RESOLVED
+    return incident.status.told.get(destination, Told()).digest if resolved else None
 
 
 def told_at(call: Call, now: datetime) -> datetime:
@@ -131,8 +165,10 @@ def interest(destination: str, rules: Callable[[], Rules | None]) -> Callable[[M
         missed = [one.get("missed") for name, one in (status.get("told") or {}).items() if name != destination]
         last: Mapping[str, Any] = next((entry for entry in reversed(timeline) if entry.get("phase")), {})
         known = rules()
-        again = last.get("phase") in _ASKING and (known is None or known.repeats(destination))
-        if not new and not any(missed) and not again:
+        told = (status.get("told") or {}).get(destination) or {}
+        paged = told.get("digest") or (told.get("at") and told.get("page") != PageState.RESOLVED)
+        again = last.get("phase") in _ASKING or last.get("outcome") in (Outcome.RECOMMENDED, *pages.USER_DECISIONS)
+        if not new and not any(missed) and not again and not paged:
             return None
         if known is None:
             return [new, missed, again]
@@ -140,7 +176,8 @@ def interest(destination: str, rules: Callable[[], Rules | None]) -> Callable[[M
             incident = Incident.model_validate(body)
         except ValidationError:
             return None
-        return [[c.serial, c.event, str(c.since)] for c in calls(known, incident, destination, _LONG_AGO)] or None
+        pending = [[c.serial, c.event, str(c.since)] for c in calls(known, incident, destination, _LONG_AGO)]
+        return pending or digest_to_leave(incident, destination)
 
     return waiting
 
@@ -165,13 +202,85 @@ def _of_policy(policy: NotificationPolicy, incident: Incident, destination: str,
         *((entry.at, entry, event) for entry, event in _missed(policy, incident, destination, told)),
         *_again(policy, incident, destination, told),
     ]
-    unaccounted = incident.status.phase.terminal and incident.status.impact is None
-    for happened, entry, event in wanted:
-        at = happened + ACCOUNTED if unaccounted and event == Event.ENDED else happened
+    rerouted = [*_reroute(policy, incident, destination, told)]
+    for index, (happened, entry, event) in enumerate([*wanted, *rerouted]):
+        at = _await_impact(incident, event, happened)
         first = heard_at(spec.quiet_hours, severity, at)
         due = heard_at(spec.quiet_hours, severity, max(at, now))
-        if first is not None and due is not None:
-            yield Call(due, first, entry.serial or 0, event, policy.metadata.name, spec.digest, waited=first != at)
+        if first is None or due is None:
+            continue
+        suffix = f"/{first:%Y%m%dT%H%M%SZ}" if event == REMINDER else ""
+        if index >= len(wanted):
+            suffix = _key_suffix(severity, first)
+        effect = pages.page_effect(event, entry)
+        yield Call(due, first, entry.serial or 0, event, policy.metadata.name, spec.digest, first != at, effect, suffix)
+
+
+def _await_impact(incident: Incident, event: str, at: datetime) -> datetime:
+    unaccounted = incident.status.phase.terminal and incident.status.impact is None
+    return at + ACCOUNTED if unaccounted and event == Event.ENDED else at
+
+
+def _key_suffix(state: str, since: datetime) -> str:
+    return f"/{state}/{since:%Y%m%dT%H%M%SZ}"
+
+
+def _suppress_pages(routed: Sequence[Call], desired: pages.DesiredPage | None) -> Iterator[Call]:
+    """Drop pages during a silence, and replace pages that a recovery has overtaken with the recovery."""
+    for call in routed:
+        if desired is None or call.effect is not PageState.TRIGGERED:
+            yield call
+        elif desired.event == pages.RECOVERED:
+            serial, suffix = desired.entry.serial or 0, _key_suffix(desired.event, desired.since)
+            yield replace(call, serial=serial, event=desired.event, effect=desired.state, key_suffix=suffix)
+        elif desired.event != pages.SILENCED:
+            yield call
+
+
+def _update_page(
+    rules: Rules, incident: Incident, destination: str, desired: pages.DesiredPage | None, now: datetime
+) -> Iterator[Call]:
+    """Acknowledge or resolve an open page, whichever route triggered it. Quiet hours do not delay this."""
+    if desired is None or desired.state is PageState.TRIGGERED or not wants_follow_up(rules, incident, destination):
+        return
+    told = incident.status.told.get(destination, Told())
+    page = pages.delivered_page(told, desired)
+    overridden = page is PageState.RETRIGGERED and told.at is not None and told.at >= desired.since
+    if not page.is_open or page is desired.state or (overridden and desired.state is PageState.ACKNOWLEDGED):
+        return
+    at, event = _await_impact(incident, desired.event, desired.since), desired.event
+    suffix = _key_suffix(event, at) if event in (pages.RECOVERED, pages.SILENCED) else ""
+    digest = next((p.spec.digest for p in rules.of(incident) if p.spec.digest and destination in named(p)), None)
+    yield Call(max(at, now), at, desired.entry.serial or 0, event, "", digest, effect=desired.state, key_suffix=suffix)
+
+
+def _reroute(
+    policy: NotificationPolicy, incident: Incident, destination: str, told: Told
+) -> Iterator[tuple[datetime, TimelineEntry, str]]:
+    """Trigger a page that is missing or outdated because the severity rose or paging resumed."""
+    entry, desired = pages.last_phase_entry(incident), pages.desired_page(incident)
+    event = pages.paging_event(entry) if entry is not None else None
+    if entry is None or desired is None or event is None or _is_recovering(incident):
+        return
+    spec, severity = policy.spec, incident.spec.severity
+    if spec.match.outcomes and entry.outcome is not None and entry.outcome not in spec.match.outcomes:
+        return
+    subscribed = any(n.destination == destination and {event, Event.OPENED} & {*n.events} for n in spec.notify)
+    if not subscribed and not (told.severity is not None and destination in named(policy)):
+        return
+    raised, resumed = pages.severity_raised_at(incident), pages.resumed_at(incident)
+    triggered = pages.delivered_page(told, desired) in (PageState.TRIGGERED, PageState.RETRIGGERED, PageState.DIGESTED)
+    if raised is not None and (told.severity is None or highest((told.severity, severity)) is not told.severity):
+        yield raised, entry, event
+    elif resumed is not None and desired.state is PageState.TRIGGERED and not triggered:
+        yield max(resumed, entry.at), entry, event
+
+
+def _routed_at(policy: NotificationPolicy, incident: Incident, question: TimelineEntry) -> datetime:
+    """Return when the policy's escalation timers start."""
+    problem, severities = incident.status.problem or Problem(), policy.spec.match.severities
+    raised = pages.severity_raised_at(incident) if severities and problem.initial_severity not in severities else None
+    return max(at for at in (question.at, raised, problem.resumed_at) if at is not None)
 
 
 def _again(
@@ -179,19 +288,21 @@ def _again(
 ) -> Iterator[tuple[datetime, TimelineEntry, str]]:
     """What follows while nobody answers: the steps of escalation, and reminders."""
     question, spec = _question(incident), policy.spec
-    first = heard_at(spec.quiet_hours, incident.spec.severity, question.at) if question is not None else None
-    if question is None or first is None:
+    if question is None:
+        return
+    first = heard_at(spec.quiet_hours, incident.spec.severity, _routed_at(policy, incident, question))
+    if first is None:
         return
     knows = told.at is not None and told.at >= question.at
-    event = REMINDER if knows else meanings(question)[0]
+    event = REMINDER if knows else pages.paging_event(question) or Event.ESCALATED
     later = incident.spec.snooze.until if incident.spec.snooze is not None else first
     for step in spec.escalation:
         due = first + duration_of(step.after)
-        open_ = step.unless is Unless.ENDED or not _answered(incident)
+        open_ = step.unless is Unless.ENDED or not _answered(incident, question)
         if destination in step.destinations and open_ and (told.at is None or told.at < due):
             yield max(due, later), question, event
     for notify in spec.notify:
-        if notify.destination == destination and notify.remind_every and knows and not _answered(incident):
+        if notify.destination == destination and notify.remind_every and knows and not _answered(incident, question):
             due = (told.at or first) + max(duration_of(notify.remind_every), _LEAST)
             if due - first <= REMINDED_FOR:
                 yield max(due, later), question, REMINDER
@@ -202,7 +313,7 @@ def _news(
 ) -> Iterator[tuple[TimelineEntry, str]]:
     """What happened since, as far as it wants to know."""
     outcomes = policy.spec.match.outcomes
-    called = told.at is not None
+    called = told.at is not None and told.page is not PageState.RESOLVED
     for entry in since(incident.status.timeline, incident.status.delivered[notify.destination]):
         events = meanings(entry)
         if outcomes and entry.outcome is not None and entry.outcome not in outcomes:
@@ -220,6 +331,8 @@ def _missed(
 ) -> Iterator[tuple[TimelineEntry, str]]:
     """What another destination could not be told, where this is the first that can be told instead."""
     status, spec = incident.status, policy.spec
+    desired = pages.desired_page(incident)
+    handled = desired is not None and desired.state is not PageState.TRIGGERED
     missing = {name: one.missed for name, one in status.told.items() if one.missed is not None}
     for notify in spec.notify:
         serial = missing.get(notify.destination)
@@ -231,7 +344,7 @@ def _missed(
         able = [name for name in named(policy) if name not in missing and name in status.delivered]
         if event is None or any(n.destination in able and event in n.events for n in spec.notify):
             continue
-        if able[:1] == [destination]:
+        if able[:1] == [destination] and not (handled and pages.page_effect(event, entry) is PageState.TRIGGERED):
             yield entry, event
 
 
@@ -239,20 +352,32 @@ _ASKING = (Phase.AWAITING_APPROVAL, Phase.ESCALATED)
 
 
 def _question(incident: Incident) -> TimelineEntry | None:
-    """What people are asked now: to decide about a plan, or to see to an Incident of which alerts still fire."""
-    last = next((entry for entry in reversed(incident.status.timeline) if entry.phase is not None), None)
-    if last is None or last.serial is None or last.phase not in _ASKING:
+    """Return the timeline entry that reminders and escalation steps refer to, if they apply."""
+    last = pages.last_phase_entry(incident)
+    if last is None or _is_recovering(incident):
         return None
-    alerts = incident.spec.alerts
-    over = bool(alerts) and all(alert.status is AlertStatus.RESOLVED for alert in alerts)
-    return None if last.phase is Phase.ESCALATED and over else last
+    declined = last.outcome in pages.USER_DECISIONS and not pages.predates_page_tracking(incident)
+    return last if last.phase in _ASKING or declined else None
 
 
-def _answered(incident: Incident) -> bool:
-    """Whether a person has taken it over, or decided about the plan that waits."""
+def _is_recovering(incident: Incident) -> bool:
+    """Return True if the Incident has ended and its alerts have stopped firing, by webhook or by measurement."""
+    last, alerts = pages.last_phase_entry(incident), incident.spec.alerts
+    problem = incident.status.problem or Problem()
+    if problem.recovered_at is not None:
+        return True
+    if last is None or last.phase is Phase.AWAITING_APPROVAL or not alerts:
+        return False
+    return problem.healthy_since is not None or all(alert.status is AlertStatus.RESOLVED for alert in alerts)
+
+
+def _answered(incident: Incident, question: TimelineEntry) -> bool:
+    """Return True if a user has responded to this entry. An approval does not answer a later escalation."""
+    if incident.spec.claim is not None or question.phase is Phase.CLOSED:
+        return True
     plan, approval = incident.status.plan, incident.spec.approval
     decided = plan is not None and approval is not None and approval.plan_digest == plan.digest
-    return incident.spec.claim is not None or decided
+    return decided and (question.phase is Phase.AWAITING_APPROVAL or pages.predates_page_tracking(incident))
 
 
 def meanings(entry: TimelineEntry) -> tuple[Event, ...]:

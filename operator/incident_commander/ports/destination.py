@@ -13,6 +13,7 @@ class Notice:
 
     ``event``: ``ApprovalRequired``, ``Escalated``, ``Recommended``, or one of those that only a ``NotificationPolicy``
     asks for: ``Opened``, ``Acting``, ``Undone``, ``Claimed``, ``Reminder``, ``Ended``, ``Digest``.
+    ``Silenced`` acknowledges a page, and ``Recovered`` resolves one that outlasted its Incident.
     ``act_by``: until when a decision counts.
     """
 
@@ -49,6 +50,8 @@ class Notice:
     """There is no such Incident: somebody tries the destination."""
     blast_radius: str = ""
     """Everything the plan affects, in one line."""
+    informational: bool = False
+    """True for a digest in which no Incident needs a human. It must not page."""
 
 
 class Destination(Protocol):

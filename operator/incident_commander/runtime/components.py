@@ -43,6 +43,7 @@ def add_coordinator(process: Process) -> None:
     from incident_commander.coordinator.accounts import Accounts
     from incident_commander.coordinator.experience import Experience
     from incident_commander.coordinator.policy_status import PolicyReviewer
+    from incident_commander.coordinator.problem import has_open_page
     from incident_commander.coordinator.reconciler import Coordinator
     from incident_commander.coordinator.retention import Retention, Rule
     from incident_commander.coordinator.view import CoordinatorSettings
@@ -87,7 +88,13 @@ def add_coordinator(process: Process) -> None:
     process.repeat("policies", reviewer.review_all, lease)
     rule = Rule(process.settings.keep_days, process.settings.keep_count)
     retention = Retention(
-        cluster, process.clock, rule, process.settings.namespace, undo_interest, sinks, urgent=process.is_occupied
+        cluster,
+        process.clock,
+        rule,
+        process.settings.namespace,
+        lambda body: undo_interest(body) or has_open_page(body) or None,
+        sinks,
+        urgent=process.is_occupied,
     )
     process.repeat("retention", retention.sweep, lease)
 

@@ -2,7 +2,13 @@
 
 from __future__ import annotations
 
+from functools import partial
+
+from incident_commander.adapters.options import address as parse_address
+from incident_commander.adapters.prometheus.alertmanager import fetch_alert_states
 from incident_commander.api.incident import Incident
+from incident_commander.coordinator.problem import problem_interest
+from incident_commander.coordinator.problem_monitor import ProblemMonitor
 from incident_commander.errors import ConfigurationError
 from incident_commander.guards.undone_changes import MemoryForPeople
 from incident_commander.notifier.delivery import Delivery
@@ -41,6 +47,11 @@ class Notifying:
                 raise ConfigurationError(f"{PREFIX}NOTIFY_LINKS: {name} has {{{wrong[0]}}}; there are {known}")
         of_old = {WEBHOOK} if settings.notify_url or settings.notify_url_file else set()
         self._process = process
+        alert_states = None
+        if settings.alertmanager_url:
+            parse_address(settings.alertmanager_url, f"{PREFIX}ALERTMANAGER_URL")
+            alert_states = partial(fetch_alert_states, settings.alertmanager_url)
+        self._monitor = ProblemMonitor(cluster, process.metrics, process.clock, alert_states)
         self._policies = Policies(cluster, process.clock, otherwise(found, of_old), self._problems)
         history = MemoryForPeople(cluster, process.clock.now, settings.namespace) if settings.changes else None
         self._deliveries = {
@@ -81,6 +92,8 @@ class Notifying:
         Without a destination policies are read all the same: each says then that it tells nobody.
         """
         self._process.repeat("notification-policies", self._policies.read, lease)
+        if self._deliveries:
+            self._process.add("problem-monitor", self._monitor.reconcile, problem_interest, lease)
         for name, delivery in self._deliveries.items():
             component = "notifier" if name == WEBHOOK else f"notifier-{name}"
             self._process.add(component, delivery.reconcile, interest(name, self._rules), lease)

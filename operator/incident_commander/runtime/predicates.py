@@ -166,7 +166,8 @@ def _alerts(body: Mapping[str, Any]) -> list[Mapping[str, Any]]:
 
 def _over(body: Mapping[str, Any]) -> bool:
     alerts = _alerts(body)
-    return bool(alerts) and all(alert.get("status") == "resolved" for alert in alerts)
+    recovered = bool(fields.text(body, "status", "problem", "recoveredAt"))
+    return bool(alerts) and (recovered or all(alert.get("status") == "resolved" for alert in alerts))
 
 
 def _may_heal(body: Mapping[str, Any]) -> bool:

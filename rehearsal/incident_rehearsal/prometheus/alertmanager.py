@@ -44,6 +44,8 @@ class Alertmanager:
         self._interval = group_interval_seconds
         self._groups: dict[str, _Group] = {}
         self.outbox: deque[dict[str, Any]] = deque()
+        self.silences: list[Mapping[str, str]] = []
+        """Equality matchers. A silenced alert is left out of webhooks, also when it resolves."""
 
     def receive(self, alerts: list[ActiveAlert]) -> None:
         """What Prometheus sends after each evaluation: firing instances, and those that were just resolved."""
@@ -64,18 +66,26 @@ class Alertmanager:
             if alert.resolved_at is None
         ]
 
+    async def alert_states(self) -> dict[str, bool]:
+        """Return whether each firing alert is silenced, by fingerprint."""
+        return {alert["fingerprint"]: self._is_silenced(alert["labels"]) for alert in self.active()}
+
+    def _is_silenced(self, labels: Mapping[str, str]) -> bool:
+        return any(matchers.items() <= labels.items() for matchers in self.silences)
+
     def _flush(self, group: _Group) -> None:
         group.flush_planned = False
         state = _state(group)
         if state == group.sent:
             return
-        self.outbox.append(self._payload(group))
+        silenced = {key for key, alert in group.alerts.items() if self._is_silenced(alert.labels)}
+        if alerts := [alert for key, alert in group.alerts.items() if key not in silenced]:
+            self.outbox.append(self._payload(group, alerts))
         group.notified = True
         group.alerts = {key: alert for key, alert in group.alerts.items() if alert.resolved_at is None}
-        group.sent = _state(group)
+        group.sent = frozenset(entry for entry in _state(group) if entry[0] not in silenced)
 
-    def _payload(self, group: _Group) -> dict[str, Any]:
-        alerts = list(group.alerts.values())
+    def _payload(self, group: _Group, alerts: list[ActiveAlert]) -> dict[str, Any]:
         return {
             "version": "4",
             "groupKey": group_key(group.labels),

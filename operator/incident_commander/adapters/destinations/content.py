@@ -44,6 +44,8 @@ _EVENTS: Mapping[str, tuple[str, Stage]] = {
     "Acting": ("Being fixed", Stage.CHANGE),
     "Undone": ("Fix undone", Stage.CHANGE),
     "Claimed": ("Taken over", Stage.TAKEN),
+    "Silenced": ("Silenced", Stage.TAKEN),
+    "Recovered": ("Recovered", Stage.OVER),
     "Ended": ("Over", Stage.OVER),
     "Report": ("Report", Stage.CHANGE),
 }
@@ -53,12 +55,14 @@ _ENDS = {
     "SelfHealed": "Well again",
     "Rejected": "Plan rejected",
     "RolledBack": "Undone",
+    "Inconclusive": "Closed",
 }
 _TYPED = ("Undo", "Claim")
 """What else of the decisions is typed; there is more to say than commands."""
 _OVER = ("Resolved", "Closed")
 """Phases after which the report has the whole story. Not everybody can be sent the file."""
-_NOT_WELL = {"Recommended": "Recommended"} | dict.fromkeys(("Escalated", "Expired", "Inconclusive"), "Escalated")
+_NOT_WELL = {"Recommended": "Recommended"} | dict.fromkeys(("Escalated", "Expired"), "Escalated")
+_USER_DECISIONS = ("Rejected", "RolledBack")
 
 
 def meaning(notice: Notice) -> tuple[str, Stage]:
@@ -67,7 +71,11 @@ def meaning(notice: Notice) -> tuple[str, Stage]:
     if event == "Ended":
         event = "Escalated" if notice.phase == "Escalated" else _NOT_WELL.get(notice.outcome, event)
     title, stage = _EVENTS.get(event, (str(event), Stage.CALL))
-    return (_ENDS.get(notice.outcome, title) if stage is Stage.OVER else title), stage
+    if event == "Ended":
+        return _ENDS.get(notice.outcome, title), Stage.TAKEN if notice.outcome in _USER_DECISIONS else stage
+    if notice.informational:
+        return title, Stage.OVER if notice.phase in _OVER else Stage.CHANGE
+    return title, stage
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,13 +24,24 @@ async def active_alerts(url: str) -> list[dict[str, Any]]:
 
     Raises ``ConfigurationError`` for what is no URL and ``Unavailable`` for every other trouble.
     """
+    return await _get_alerts(url, suppressed=False)
+
+
+async def fetch_alert_states(url: str) -> dict[str, bool]:
+    """Return whether each firing alert is silenced, by fingerprint. Raises like ``active_alerts``."""
+    alerts = await _get_alerts(url, suppressed=True)
+    return {fields.text(a, "fingerprint"): bool(fields.mapping(a, "status").get("silencedBy")) for a in alerts}
+
+
+async def _get_alerts(url: str, *, suppressed: bool) -> list[dict[str, Any]]:
     import aiohttp
     from yarl import URL
 
     base = URL(url)
     if base.scheme not in ("http", "https") or not base.host:
         raise ConfigurationError(f"{url!r} is no address of an Alertmanager, such as http://alertmanager:9093")
-    where = base / "api/v2/alerts" % {"active": "true", "silenced": "false", "inhibited": "false"}
+    include = str(suppressed).lower()
+    where = base / "api/v2/alerts" % {"active": "true", "silenced": include, "inhibited": include}
     timeout = aiohttp.ClientTimeout(total=_SECONDS, connect=5)
     try:
         async with (

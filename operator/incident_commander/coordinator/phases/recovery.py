@@ -12,8 +12,13 @@ from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD
 
 
 def over(incident: Incident) -> bool:
-    """Whether every alert has ended, and each because its condition was measured and holds no more."""
-    return bool(incident.spec.alerts) and all(map(proves_end, incident.spec.alerts))
+    """Whether every alert has ended, and each because its condition was measured and holds no more.
+
+    A measured recovery is enough, because Alertmanager does not report the end of a silenced alert.
+    """
+    status = incident.status
+    recovered = status.phase.terminal and status.problem is not None and status.problem.recovered_at is not None
+    return bool(incident.spec.alerts) and (recovered or all(map(proves_end, incident.spec.alerts)))
 
 
 def may_heal(incident: Incident) -> bool:

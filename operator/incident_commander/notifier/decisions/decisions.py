@@ -26,8 +26,10 @@ from incident_commander.notifier.sample import DIGEST, answer
 from incident_commander.ports import Clock, Cluster, PatchType, Press
 
 FIELD_MANAGER = "incident-commander-chat"
-TRIES = 5
+TRIES = 12
 """How often it is looked anew when the Incident changes while it is decided about."""
+MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 1.0
+"""Every destination records its delivery just as the buttons appear, so write conflicts come in bursts."""
 
 _log = structlog.get_logger("incident_commander.decisions")
 
@@ -68,7 +70,7 @@ class Decisions:
         user = self._people().get((press.chat, press.person))
         if press.plan_digest == DIGEST:
             return answer(user, press.person)
-        for _ in range(TRIES):
+        for attempt in range(TRIES):
             try:
                 stored = await self._cluster.get(kinds.INCIDENT, press.namespace, press.name)
                 incident: Incident | None = Incident.model_validate(stored)
@@ -87,6 +89,7 @@ class Decisions:
                     return choice
                 await self._write(incident, user, choice)
             except Conflict:
+                await self._clock.sleep(min(MIN_BACKOFF_SECONDS * 2**attempt, MAX_BACKOFF_SECONDS))
                 continue
             except (Forbidden, Invalid) as refused:
                 await self._tell_of(incident, press, f"{user} may not: {refused}")

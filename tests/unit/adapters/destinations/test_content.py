@@ -76,9 +76,11 @@ def test_links_lead_to_the_web_only() -> None:
     [
         ("Resolved", "Remediated", "Fixed", Stage.OVER),
         ("Closed", "SelfHealed", "Well again", Stage.OVER),
-        ("Closed", "RolledBack", "Undone", Stage.OVER),
+        ("Closed", "RolledBack", "Undone", Stage.TAKEN),
+        ("Closed", "Rejected", "Plan rejected", Stage.TAKEN),
         ("Escalated", "RolledBack", "Needs people", Stage.CALL),
-        ("Closed", "Inconclusive", "Needs people", Stage.CALL),
+        ("Closed", "Inconclusive", "Closed", Stage.OVER),
+        ("Escalated", "Inconclusive", "Needs people", Stage.CALL),
         ("Closed", "Recommended", "Recommended", Stage.CALL),
     ],
 )

@@ -1,0 +1,43 @@
+"""The paging state stored in an Incident's status."""
+
+from __future__ import annotations
+
+import enum
+
+from incident_commander.api.meta import Model, Text, Timestamp
+from incident_commander.api.statement import Severity
+
+
+class PageState(enum.StrEnum):
+    """State of a destination's page. Digested: triggered as part of a digest. Retriggered: triggered although the
+    Incident was already acknowledged.
+    """
+
+    NOT_PAGED = "NotPaged"
+    TRIGGERED = "Triggered"
+    DIGESTED = "Digested"
+    ACKNOWLEDGED = "Acknowledged"
+    RETRIGGERED = "Retriggered"
+    RESOLVED = "Resolved"
+
+    @property
+    def is_open(self) -> bool:
+        """Return True if the page still has to be resolved."""
+        return self not in (PageState.NOT_PAGED, PageState.RESOLVED)
+
+
+class Problem(Model):
+    """The observed state of the underlying problem, which can outlast the Incident. Pages follow it."""
+
+    initial_severity: Severity | None = None
+    """Severity at which notifications were first routed. A higher spec.severity routes them again."""
+    silenced_since: Timestamp | None = None
+    """Since when every firing alert has been silenced in Alertmanager."""
+    healthy_since: Timestamp | None = None
+    """Since when the alerts have been inactive and the target healthy or deleted."""
+    recovered_at: Timestamp | None = None
+    """When the recovery had lasted long enough to resolve pages."""
+    resumed_at: Timestamp | None = None
+    """When a silence last ended, or the problem recurred after a recovery."""
+    message: Text = ""
+    """The evidence for the recovery."""

@@ -1,0 +1,160 @@
+"""Keep ``status.problem`` current by polling Alertmanager, Prometheus and the target until it recovers."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from datetime import datetime, timedelta
+
+import structlog
+from pydantic import ValidationError
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import AlertStatus, CheckResult, Incident
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
+from incident_commander.api.paging import Problem
+from incident_commander.coordinator.alerts import alerts_over
+from incident_commander.coordinator.problem import (
+    Recovery,
+    apply_recovery,
+    apply_silences,
+    is_still_firing,
+    problem_interest,
+    reset_on_recurrence,
+)
+from incident_commander.coordinator.status_patch import status_patch
+from incident_commander.errors import Conflict, NotFound, Unavailable
+from incident_commander.evidence.gatherer import gather
+from incident_commander.evidence.health import workload_health
+from incident_commander.evidence.owners import find
+from incident_commander.evidence.scope import polling
+from incident_commander.intake.known import known_incident
+from incident_commander.intake.revision import revision_digest
+from incident_commander.ports import Clock, Cluster, Metrics, PatchType
+from incident_commander.ports.alert_states import AlertStates
+
+POLL_SECONDS, SLOW_POLL_SECONDS = 30.0, 120.0
+SLOW_POLL_AFTER = timedelta(hours=1)
+ALERT_STATES_TTL = timedelta(seconds=15)
+ALERTMANAGER_GRACE_PERIOD = timedelta(minutes=5)
+"""How long recorded silences stay in effect while Alertmanager is unreachable."""
+_ALERTS_ONLY = Recovery("No alert is firing.")
+
+_log = structlog.get_logger(__name__)
+
+
+class ProblemMonitor:
+    """Reconciles one Incident at a time, and writes only when the problem's state changes."""
+
+    def __init__(
+        self, cluster: Cluster, metrics: Metrics | None, clock: Clock, alert_states: AlertStates | None = None
+    ) -> None:
+        self._cluster = cluster
+        self._metrics = metrics
+        self._clock = clock
+        self._alert_states = alert_states
+        self._lock = asyncio.Lock()
+        self._states: Mapping[str, bool] | None = None
+        self._fetched_at: datetime | None = None
+        self._unreachable_since: datetime | None = None
+
+    async def reconcile(self, namespace: str, name: str) -> float | None:
+        """Check one Incident and return the seconds until the next check. Raises ``ClusterError``."""
+        try:
+            body = await self._cluster.get(kinds.INCIDENT, namespace, name)
+            if problem_interest(body) is None:
+                return None
+            incident = Incident.model_validate(body)
+            problem = await self._observe(incident)
+            await self._store(incident, problem)
+        except (NotFound, ValidationError):
+            return None
+        except Conflict:
+            return 1.0
+        if problem.recovered_at is not None or (not incident.status.phase.terminal and self._alert_states is None):
+            return None
+        now = self._clock.now()
+        return SLOW_POLL_SECONDS if now - (incident.status.finished_at or now) > SLOW_POLL_AFTER else POLL_SECONDS
+
+    async def _observe(self, incident: Incident) -> Problem:
+        now = self._clock.now()
+        problem = reset_on_recurrence(incident.status.problem or Problem(), incident, now)
+        if problem.recovered_at is not None:
+            return problem
+        states = await self._fetch_states()
+        if self._unreachable_since is None or now - self._unreachable_since > ALERTMANAGER_GRACE_PERIOD:
+            problem = apply_silences(problem, incident, states, now)
+        if not incident.status.phase.terminal:
+            return problem
+        if is_still_firing(problem, incident, states, now):
+            return apply_recovery(problem, None, now)
+        return apply_recovery(problem, await self._find_recovery(incident, problem, states), now)
+
+    async def _fetch_states(self) -> Mapping[str, bool] | None:
+        """Query Alertmanager once for all Incidents. Returns None if it is not configured or unreachable."""
+        async with self._lock:
+            now = self._clock.now()
+            if self._alert_states is None or (self._fetched_at and now - self._fetched_at < ALERT_STATES_TTL):
+                return self._states
+            try:
+                self._states, self._unreachable_since = await self._alert_states(), None
+            except Unavailable as error:
+                if self._unreachable_since is None:
+                    _log.warning("Cannot read silences from Alertmanager; check its URL", problem=str(error))
+                self._states, self._unreachable_since = None, self._unreachable_since or now
+            self._fetched_at = self._clock.now()
+            return self._states
+
+    async def _find_recovery(
+        self, incident: Incident, problem: Problem, states: Mapping[str, bool] | None
+    ) -> Recovery | None:
+        """Return the evidence that the problem is gone, or None."""
+        alerts, target = incident.spec.alerts, incident.spec.target_ref
+        if problem.silenced_since is not None and states is not None:
+            # A silenced alert resolves without a webhook: it only disappears from Alertmanager.
+            resolved = {"status": AlertStatus.RESOLVED}
+            alerts = [alert if alert.fingerprint in states else alert.model_copy(update=resolved) for alert in alerts]
+        result = (await alerts_over(self._metrics, alerts, target, self._clock.now())).result if alerts else None
+        firing = any(alert.status is AlertStatus.FIRING for alert in alerts)
+        if result is CheckResult.FAIL or (firing and result is CheckResult.INCONCLUSIVE):
+            return None
+        if target is None:
+            return _ALERTS_ONLY if result is CheckResult.PASS else None
+        return await self._check_target(incident, target, result, problem.healthy_since)
+
+    async def _check_target(
+        self, incident: Incident, target: TargetRef, alerts: CheckResult | None, since: datetime | None
+    ) -> Recovery | None:
+        """Check the target by name, because recreating it is a valid fix."""
+        target = TargetRef.model_validate({key: value for key, value in target.to_json().items() if key != "uid"})
+        namespace = target.namespace or incident.metadata.namespace or ""
+        evidence = await gather(
+            target, cluster=self._cluster, metrics=None, clock=self._clock, namespace=namespace, scope=polling(target)
+        )
+        health = workload_health(target, evidence.objects, since=since)
+        if health.reason == "KindNotJudged":
+            return _ALERTS_ONLY if alerts is CheckResult.PASS else None
+        if health.reason == "NotFound":
+            return Recovery(f"{target.short} no longer exists and no alert is firing.", may_flap=False)
+        if not health.healthy or alerts is CheckResult.INCONCLUSIVE or (incident.spec.predicted and alerts is None):
+            return None
+        kind = kinds.kind_of(target.api_version, target.kind)
+        workload = find(evidence.objects, kind, target.namespace, target.name) if kind is not None else None
+        may_flap = known_incident(incident.to_json()).covers_revision(revision_digest(workload or {}))
+        return Recovery(f"{target.short} is healthy and no alert is firing.", may_flap)
+
+    async def _store(self, incident: Incident, problem: Problem) -> None:
+        meta, status = incident.metadata, incident.status
+        if problem == (status.problem or Problem()):
+            return
+        patch = status_patch(status, status.model_copy(update={"problem": problem}))
+        await self._cluster.patch(
+            kinds.INCIDENT,
+            meta.namespace,
+            meta.name,
+            {"metadata": {"resourceVersion": meta.resource_version}, "status": patch or {}},
+            patch_type=PatchType.MERGE,
+            subresource="status",
+            field_manager=FIELD_MANAGER_COORDINATOR,
+        )

@@ -1,0 +1,48 @@
+"""Track which Incidents keep a digest's page open."""
+
+from __future__ import annotations
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident
+from incident_commander.errors import NotFound
+from incident_commander.evidence import fields
+from incident_commander.notifier.crowd import Key
+from incident_commander.ports import Cluster, Object
+from incident_commander.ports.cluster import pages
+
+
+class DigestPages:
+    """An index over ``status.told[destination].digest``, so that a mass recovery lists Incidents only once."""
+
+    def __init__(self, destination: str, cluster: Cluster) -> None:
+        self._destination = destination
+        self._cluster = cluster
+        self._members: dict[str, set[Key]] = {}
+
+    async def is_last_member(self, digest: str, incident: Incident) -> bool:
+        """Return True if no other Incident refers to the digest. Raises ``ClusterError``."""
+        if digest not in self._members:
+            await self._rebuild()
+        members = self._members.get(digest, set())
+        for key in sorted(members - {(incident.metadata.namespace or "", incident.metadata.name)}):
+            if await self._read_digest(key) == digest:
+                return False
+            members.discard(key)
+        return True
+
+    async def _rebuild(self) -> None:
+        members: dict[str, set[Key]] = {}
+        async for page in pages(self._cluster, kinds.INCIDENT):
+            for body in page:
+                if digest := self._digest_of(body):
+                    members.setdefault(digest, set()).add((fields.namespace(body), fields.name(body)))
+        self._members = members
+
+    async def _read_digest(self, key: Key) -> str:
+        try:
+            return self._digest_of(await self._cluster.get(kinds.INCIDENT, *key))
+        except NotFound:
+            return ""
+
+    def _digest_of(self, body: Object) -> str:
+        return fields.text(body, "status", "told", self._destination, "digest")

@@ -1,0 +1,111 @@
+"""The desired and the delivered state of an Incident's pages. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from datetime import datetime
+
+from incident_commander.api.incident import Incident, Outcome, Phase, TimelineEntry, Told
+from incident_commander.api.notification_policy import FOR_PEOPLE
+from incident_commander.api.notification_policy import NotificationEvent as Event
+from incident_commander.api.paging import PageState, Problem
+from incident_commander.api.reasons import Reason
+from incident_commander.intake.severity import highest, severity_of
+
+REMINDER, RECOVERED, SILENCED = "Reminder", "Recovered", "Silenced"
+USER_DECISIONS = (Outcome.REJECTED, Outcome.ROLLED_BACK)
+"""Outcomes with which a user closes an Incident. They imply nothing about the workload's health."""
+
+
+@dataclass(frozen=True, slots=True)
+class DesiredPage:
+    """The state that pages should have, and the event and timeline entry that announce it."""
+
+    state: PageState
+    since: datetime
+    event: str
+    entry: TimelineEntry
+
+
+def desired_page(incident: Incident) -> DesiredPage | None:
+    """Derive the desired state. None leaves pages unchanged, because remediation is in progress."""
+    entry, problem = last_phase_entry(incident), incident.status.problem or Problem()
+    if entry is None:
+        return None
+    ending = page_effect(Event.ENDED, entry) if entry.phase is not None and entry.phase.terminal else None
+    if ending is PageState.RESOLVED:
+        return DesiredPage(ending, entry.at, Event.ENDED, entry)
+    if problem.recovered_at is not None and problem.recovered_at >= entry.at:
+        return DesiredPage(PageState.RESOLVED, problem.recovered_at, RECOVERED, entry)
+    if problem.silenced_since is not None:
+        return DesiredPage(PageState.ACKNOWLEDGED, problem.silenced_since, SILENCED, entry)
+    if ending is PageState.ACKNOWLEDGED:
+        return DesiredPage(ending, entry.at, Event.ENDED, entry)
+    if incident.spec.claim is not None:
+        claimed = _last_entry(incident, Reason.CLAIMED)
+        return DesiredPage(PageState.ACKNOWLEDGED, claimed.at, Event.CLAIMED, claimed) if claimed else None
+    event = paging_event(entry)
+    return DesiredPage(PageState.TRIGGERED, entry.at, event, entry) if event is not None else None
+
+
+def delivered_page(told: Told, desired: DesiredPage) -> PageState:
+    """Return a destination's page state, inferring it for records that only have the time of the last message."""
+    if told.page is not None:
+        return told.page
+    if told.at is None:
+        return PageState.NOT_PAGED
+    return desired.state if told.at >= desired.since else PageState.TRIGGERED
+
+
+def page_effect(event: str, entry: TimelineEntry) -> PageState | None:
+    """Return the state that a message puts a page in, or None if the message is informational."""
+    if event == Event.ENDED:
+        if entry.phase is Phase.ESCALATED or entry.outcome is Outcome.RECOMMENDED:
+            return PageState.TRIGGERED
+        return PageState.ACKNOWLEDGED if entry.outcome in USER_DECISIONS else PageState.RESOLVED
+    if event in (*FOR_PEOPLE, Event.OPENED, REMINDER):
+        return PageState.TRIGGERED
+    if event in (Event.CLAIMED, SILENCED):
+        return PageState.ACKNOWLEDGED
+    return PageState.RESOLVED if event == RECOVERED else None
+
+
+def paging_event(entry: TimelineEntry) -> Event | None:
+    """Return the event that pages for a phase entry, or None if the phase needs no human."""
+    if entry.phase is Phase.AWAITING_APPROVAL:
+        return Event.APPROVAL_REQUIRED
+    if entry.outcome is Outcome.RECOMMENDED:
+        return Event.RECOMMENDED
+    return Event.ESCALATED if entry.phase is Phase.ESCALATED or entry.outcome in USER_DECISIONS else None
+
+
+def severity_raised_at(incident: Incident) -> datetime | None:
+    """Return when the severity rose above the initial one, but no earlier than the start of the current phase."""
+    initial, current = (incident.status.problem or Problem()).initial_severity, incident.spec.severity
+    entry = last_phase_entry(incident)
+    if entry is None or initial is None or highest((initial, current)) is initial:
+        return None
+    starts = [alert.starts_at for alert in incident.spec.alerts if severity_of(alert.labels) is current]
+    return max(entry.at, min(starts, default=entry.at))
+
+
+def resumed_at(incident: Incident) -> datetime | None:
+    """Return when paging last resumed: a silence ended, the problem recurred, or a claim was released."""
+    released = _last_entry(incident, Reason.RELEASED) if not predates_page_tracking(incident) else None
+    times = ((incident.status.problem or Problem()).resumed_at, released.at if released else None)
+    return max(filter(None, times), default=None)
+
+
+def predates_page_tracking(incident: Incident) -> bool:
+    """Return True if a release without page tracking handled the Incident. An upgrade must not page for it."""
+    return (incident.status.problem or Problem()).initial_severity is None
+
+
+def last_phase_entry(incident: Incident) -> TimelineEntry | None:
+    """Return the timeline entry that set the current phase."""
+    return next((entry for entry in reversed(incident.status.timeline) if entry.phase and entry.serial), None)
+
+
+def _last_entry(incident: Incident, reason: Reason) -> TimelineEntry | None:
+    entries = reversed(incident.status.timeline)
+    return next((entry for entry in entries if entry.reason == reason and entry.serial), None)

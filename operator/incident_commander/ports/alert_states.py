@@ -1,0 +1,8 @@
+"""The current state of alerts. Alertmanager sends no webhook for a silenced alert, not even when it resolves."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable, Mapping
+
+AlertStates = Callable[[], Awaitable[Mapping[str, bool]]]
+"""Returns whether each firing alert is silenced, by fingerprint. Raises ``Unavailable``."""
