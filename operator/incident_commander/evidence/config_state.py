@@ -9,6 +9,7 @@ from incident_commander.api import kinds
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.dependants import Dependant
+from incident_commander.evidence.managed_fields import entries_by_author
 from incident_commander.evidence.mounts import is_updated_in_place, keys_read, pod_spec
 from incident_commander.ports import Object
 
@@ -17,7 +18,7 @@ def edited_at(config_map: Object, reader: Object) -> datetime | None:
     """Return when a user last wrote a key that the pod or workload reads, according to ``managedFields``."""
     keys = keys_read(pod_spec(reader), (kinds.CONFIG_MAP, fields.name(config_map)))
     times = []
-    for entry in fields.items(config_map, "metadata", "managedFields"):
+    for entry in entries_by_author(config_map):
         owned = {key[2:] for part in ("f:data", "f:binaryData") for key in fields.mapping(entry, "fieldsV1", part)}
         if fields.text(entry, "manager") != FIELD_MANAGER_EXECUTOR and (owned if keys is None else owned & keys):
             times.append(fields.moment(entry, "time"))

@@ -12,6 +12,7 @@ from incident_commander.api.incident import Phase, StepOutcome
 from incident_commander.errors import ClusterError, Conflict, Forbidden, Unavailable
 from incident_commander.evidence.managed_fields import FieldPath, owned_paths
 from incident_commander.ports import Object, PatchType
+from incident_rehearsal.managed_fields import track
 from tests.unit.executor.stage import EXECUTOR, Stage
 from tests.unit.executor.test_drain import Node
 from tests.unit.executor.test_executor import carry_out
@@ -30,8 +31,9 @@ async def helm_stage() -> Stage:
 
 async def give_to_helm(stage: Stage) -> None:
     at = address(stage.target)
-    entries = (await stage.admin.get(at.kind, at.namespace, at.name))["metadata"]["managedFields"]
-    max(entries, key=lambda entry: len(owned_paths(entry))).update(manager="helm", operation="Apply")
+    target = await stage.admin.get(at.kind, at.namespace, at.name)
+    track(at.kind, target, None, "helm", stage.world.clock.now())
+    entries = [{**entry, "operation": "Apply"} for entry in target["metadata"]["managedFields"]]
     patch = {"metadata": {"managedFields": entries}}
     await stage.admin.patch(at.kind, at.namespace, at.name, patch, patch_type=PatchType.MERGE)
 
