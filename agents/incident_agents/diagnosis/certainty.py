@@ -12,6 +12,7 @@ from functools import cache
 
 from incident_agents.diagnosis.analysers import ALL
 from incident_agents.diagnosis.engine import case_of, found_by, hypothesis_of, ranked_of
+from incident_agents.diagnosis.onset import add_onset
 from incident_agents.diagnosis.ranking import EQUAL, MOST, explainers
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -75,7 +76,7 @@ def certain(evidence: Evidence, incident: Incident | None, now: datetime, cause:
     if cause is not Cause.TARGET_GONE and any(finding.cause is Cause.TARGET_GONE for finding in findings):
         return []
     return [
-        hypothesis_of(finding)
+        add_onset(case, hypothesis_of(finding))
         for finding in findings
         if finding.cause is cause
         and finding.confidence >= SURE

@@ -12,6 +12,7 @@ from incident_agents.diagnosis.complaints.generic import completed
 from incident_agents.diagnosis.complaints.lead import lead
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.mentions import linked
+from incident_agents.diagnosis.onset import add_onset
 from incident_agents.diagnosis.ranking import BAR, ELSEWHERE, rank
 from incident_agents.diagnosis.reasons.chain import followed
 from incident_agents.diagnosis.reasons.config_errors import add_config_reaction
@@ -82,8 +83,10 @@ def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Wor
         unknown = [_unknown(case, verdict, said, bool(ranked))]
     best = followed(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
     kept = [with_outside(with_migration(case, add_config_reaction(case, completed(case, finding)))) for finding in best]
-    hypotheses: list[tuple[Hypothesis, Finding | None]] = [(hypothesis_of(f), f) for f in kept]
-    hypotheses += [(one, None) for one in unknown]
+    hypotheses: list[tuple[Hypothesis, Finding | None]] = [
+        (add_onset(case, hypothesis_of(f), f.depends_on), f) for f in kept
+    ]
+    hypotheses += [(one if verdict is Verdict.HEALTHY else add_onset(case, one), None) for one in unknown]
     hypotheses.sort(key=lambda pair: (verdict is Verdict.HEALTHY and pair[1] is not None, -pair[0].confidence))
     findings = [finding for _, finding in hypotheses]
     gaps = [citing.spoken(shortened(gap), 1000) for gap in evidence.gaps[:_MAX_GAPS]]

@@ -51,7 +51,7 @@ def worth_asking(
         whose = f":{one.name}" if one is not about else ""
         if one.kind in ("Deployment", "Namespace"):
             instants[f"pods_ready{whose}"] = queries.pods_ready(one)
-        elif one.kind in ("StatefulSet", "DaemonSet"):
+        if one.kind in ("Deployment", "StatefulSet", "DaemonSet"):
             ranges[f"pods_not_ready{whose}"] = queries.unready_pods(one)
     if claims and namespace is not None:
         for query in (queries.volume_used(namespace), queries.volume_capacity(namespace)):

@@ -31,6 +31,10 @@ COMMON: Mapping[str, str] = {
     "or that a store has read anew since, and which refuses their login",
     "recentRollout": "`true` or `false`: the newest revision is younger than an hour, or became so before the symptom "
     "began by less than that; a mere restart does not count",
+    "failureOnset": "`BeforeChange`, `AfterShortRun` (healthy for a minute) or `AfterLongRun` (five minutes), relative "
+    "to the workload's last release or config edit; absent if that change never ran healthily",
+    "failingSince": "when a healthy workload began to fail; only if the cause may lie outside its namespace",
+    "failureMode": "`Exiting`, `Unready` or `AlertOnly`; set together with `failingSince`",
     "rolloutAgeSeconds": "age of the newest revision",
     "otherReplicasHealthy": "`true` or `false`: at least one other pod of the workload is ready",
     "readyReplicas": "pods that are ready",

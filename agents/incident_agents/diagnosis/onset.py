@@ -1,0 +1,164 @@
+"""Date a workload's failure relative to its last change, from readiness history and pod status. Reads no logs."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.symptoms.config_edits import edited
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.causes import Cause
+from incident_commander.api.meta import format_time
+from incident_commander.api.onset import FailureMode, Onset
+from incident_commander.api.statement import MAX_FACTS, Hypothesis
+from incident_commander.evidence import fields, pods, queries
+from incident_commander.evidence.revisions import in_newest, releases
+from incident_commander.ports import Object
+
+MIN_HEALTHY_RUN = timedelta(minutes=1)
+LONG_HEALTHY_RUN = timedelta(seconds=queries.SERVED_SECONDS)
+MAX_ALERT_DELAY = timedelta(minutes=15)
+"""How long a failure is assumed to precede its alert, because of the rule's ``for``."""
+_MAX_SAMPLE_GAP_SECONDS = 120
+_FIRST_BACKOFF_SECONDS, _MAX_BACKOFF_SECONDS, _BACKOFF_DOUBLINGS = 10, 300, 5
+"""The kubelet's default restart backoff."""
+
+_RESOURCE_CAUSES = frozenset(
+    {Cause.MEMORY_LIMIT_TOO_LOW, Cause.MEMORY_LEAK, Cause.CPU_THROTTLED, Cause.RESOURCE_LIMIT_REACHED}
+)
+"""A release takes time to exhaust its own limits, so a late onset does not clear it."""
+_SHAREABLE_CAUSES = frozenset(
+    {
+        Cause.APP_NOT_ANSWERING,
+        Cause.APPLICATION_ERROR,
+        Cause.CONFIGURATION_CHANGED,
+        Cause.CRASH_AFTER_ROLLOUT,
+        Cause.CRASH_LOOP,
+        Cause.DATABASE_CONNECTIONS_EXHAUSTED,
+        Cause.DATABASE_CREDENTIALS_INVALID,
+        Cause.DATABASE_READ_ONLY,
+        Cause.DEPENDENCY_ADDRESS_WRONG,
+        Cause.DEPENDENCY_DOWN,
+        Cause.DEPENDENCY_SLOW,
+        Cause.DNS_RESOLUTION_FAILURE,
+        Cause.IMAGE_REGISTRY_UNREACHABLE,
+        Cause.PROBE_MISCONFIGURED,
+        Cause.TLS_CERTIFICATE_INVALID,
+        Cause.UNKNOWN,
+    }
+)
+"""What the outage of a shared dependency can look like from inside one namespace."""
+
+
+@dataclass(frozen=True, slots=True)
+class _HealthyRun:
+    start: datetime
+    end: datetime
+
+    def measure_after(self, changed_at: datetime) -> timedelta:
+        return self.end - max(self.start, changed_at)
+
+
+def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = ()) -> Hypothesis:
+    """Add the onset facts to a hypothesis about a workload that ran healthily and then failed.
+
+    ``depends_on`` names the objects to which the analyser attributes the failure.
+    """
+    workload = case.by_ref.get(str(hypothesis.object))
+    if case.incident is None or workload is None or not workload.revisions or hypothesis.cause in _RESOURCE_CAUSES:
+        return hypothesis
+    failing = case.sick_of(workload)
+    shareable = hypothesis.cause in _SHAREABLE_CAUSES
+    dated = _find_onset(workload, failing) if failing or shareable else None
+    if dated is None:
+        return hypothesis
+    onset, began = dated
+    facts, mode = {"failureOnset": onset.value}, _get_mode(failing, began)
+    local = (
+        any(f"/{workload.namespace}/" in ref for ref in depends_on)
+        or hypothesis.facts.get("damagedFiles", "none") != "none"
+        or (mode is FailureMode.UNREADY and len(failing) <= len(workload.ready))
+    )
+    if shareable and not local:
+        facts |= {"failingSince": format_time(began), "failureMode": mode.value}
+    existing = dict(list(hypothesis.facts.items())[: MAX_FACTS - len(facts)])
+    return hypothesis.model_copy(update={"facts": existing | facts})
+
+
+def _find_onset(workload: Workload, failing: list[Object]) -> tuple[Onset, datetime] | None:
+    """Return the kind and time of the onset, or None if nothing separates the failure from the last change."""
+    history, edit = releases(workload.revisions), edited(workload)
+    released_at = history[0].since
+    old_pods_serve = any(in_newest(pod, workload.object, workload.revisions) is False for pod in workload.ready)
+    if released_at is None or (old_pods_serve and workload.only_newest(failing)):
+        return None
+    changed_at = max(released_at, edit.at) if edit is not None else released_at
+    if not failing:
+        alerted_at = workload.symptom_at
+        return _classify(alerted_at - MAX_ALERT_DELAY - changed_at, alerted_at) if alerted_at is not None else None
+    measured = [run for run in _read_healthy_runs(workload) if run.end - run.start >= MIN_HEALTHY_RUN]
+    estimated = [run for pod in failing if (run := _estimate_healthy_run(pod)) is not None]
+    for runs in filter(None, (measured, estimated)):
+        longest = max(run.measure_after(changed_at) for run in runs)
+        if dated := _classify(longest, max(run.end for run in runs)):
+            return dated
+    previous_at = released_at if changed_at > released_at else history[1].since if len(history) > 1 else None
+    if measured and previous_at is not None and not old_pods_serve:
+        last = measured[-1]
+        if min(last.measure_after(previous_at), changed_at - last.end) >= MIN_HEALTHY_RUN:
+            return Onset.BEFORE_CHANGE, last.end
+    return None
+
+
+def _classify(healthy_for: timedelta, began: datetime) -> tuple[Onset, datetime] | None:
+    if healthy_for < MIN_HEALTHY_RUN:
+        return None
+    return Onset.AFTER_LONG_RUN if healthy_for >= LONG_HEALTHY_RUN else Onset.AFTER_SHORT_RUN, began
+
+
+def _get_mode(failing: Sequence[Object], began: datetime) -> FailureMode:
+    if any(pods.restarted_since(pod, began - MIN_HEALTHY_RUN) for pod in failing):
+        return FailureMode.EXITING
+    return FailureMode.UNREADY if failing else FailureMode.ALERT_ONLY
+
+
+def _read_healthy_runs(workload: Workload) -> Iterator[_HealthyRun]:
+    """Yield the finished periods in which Prometheus saw every pod ready, oldest first."""
+    suffix = "" if str(workload.evidence.target) == workload.ref else f":{workload.name}"
+    unready = workload.evidence.metrics.get(f"pods_not_ready{suffix}")
+    for series in unready.series if unready is not None else ():
+        healthy: list[float] = []
+        for at, count in series.points:
+            if healthy and (count or at - healthy[-1] > _MAX_SAMPLE_GAP_SECONDS):
+                yield _HealthyRun(datetime.fromtimestamp(healthy[0], UTC), datetime.fromtimestamp(healthy[-1], UTC))
+                healthy = []
+            if not count:
+                healthy.append(at)
+
+
+def _estimate_healthy_run(pod: Object) -> _HealthyRun | None:
+    """Estimate how long a failing pod worked, from its status alone.
+
+    The Ready condition of a pod that never became ready dates from its start. A crash-looping pod may be ready
+    between crashes, so its restart count bounds the onset as well.
+    """
+    start = fields.moment(fields.condition(pod, "Initialized"), "lastTransitionTime") or fields.created(pod)
+    end = fields.moment(fields.condition(pod, "Ready"), "lastTransitionTime")
+    if start is None or end is None:
+        return None
+    healthy_seconds = (end - start).total_seconds()
+    for container in pods.containers(pod):
+        _, state = container.termination() or ("", {})
+        started, finished = fields.moment(state, "startedAt"), fields.moment(state, "finishedAt")
+        if container.init or started is None or finished is None or end < started:
+            continue
+        restarts = max(0, container.restarts - container.running)
+        backoff = _FIRST_BACKOFF_SECONDS * (2 ** min(restarts, _BACKOFF_DOUBLINGS) - 1)
+        backoff += _MAX_BACKOFF_SECONDS * max(0, restarts - _BACKOFF_DOUBLINGS)
+        looping_seconds = backoff + restarts * (finished - started).total_seconds()
+        healthy_seconds = min(healthy_seconds, (finished - start).total_seconds() - looping_seconds)
+    if healthy_seconds < MIN_HEALTHY_RUN.total_seconds():
+        return None
+    return _HealthyRun(start, start + timedelta(seconds=healthy_seconds))

@@ -1,0 +1,40 @@
+"""Require approval to revert a change that did not coincide with the failure. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from incident_commander.actions.action import Situation
+from incident_commander.api.onset import Onset
+from incident_commander.api.plan import ActionName, Plan
+from incident_commander.api.statement import Hypothesis
+from incident_commander.planning.intent import find_intent_conflict
+
+_REVERTS = frozenset({ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE, ActionName.SET_ENV})
+_REASONS: Mapping[str, str] = {
+    Onset.BEFORE_CHANGE: "was already failing before its last change",
+    Onset.AFTER_LONG_RUN: "ran healthily for at least five minutes after its last change",
+}
+
+
+def is_revert(plan: Plan) -> bool:
+    """Return True if the plan reverts a release or an edit, or proposes that for a GitOps repository."""
+    return any(step.action in _REVERTS or step.parameters.get("action") in _REVERTS for step in plan.steps)
+
+
+def is_edit_revert(plan: Plan) -> bool:
+    """Return True if the plan reverts an edit outside the pod template."""
+    return any(step.action is ActionName.REVERT_CHANGE for step in plan.steps)
+
+
+def find_onset_conflict(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> str | None:
+    """Explain why the failure's timing speaks against the plan, or return None.
+
+    A demonstrably invalid edit is exempt: it can lie dormant until a pod restarts.
+    """
+    reason = _REASONS.get(hypothesis.facts.get("failureOnset", ""))
+    if reason is None or not is_revert(plan):
+        return None
+    if is_edit_revert(plan) and find_intent_conflict(plan, hypothesis, situations, None) is None:
+        return None
+    return f"{plan.object} {reason}, so the cause may be a dependency rather than that change"

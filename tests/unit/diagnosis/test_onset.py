@@ -1,0 +1,69 @@
+"""The onset of a failure relative to the last release, with and without Prometheus."""
+
+from dataclasses import replace
+from datetime import timedelta
+
+import pytest
+
+from incident_agents.diagnosis.engine import case_of
+from incident_agents.diagnosis.onset import add_onset
+from incident_commander.api.causes import Cause
+from incident_commander.api.onset import Onset
+from incident_commander.api.statement import Hypothesis
+from incident_commander.evidence.evidence import Measured, target_of
+from incident_commander.ports import Query, Series
+from tests.unit.diagnosis.builders import NOW, deployment, evidence, incident, pod, replica_set, template
+
+RELEASE_AGE = 1800
+
+
+def ago(seconds):
+    return (NOW - timedelta(seconds=seconds)).isoformat()
+
+
+def find_onset(*, unready_for, restarts, pod_age=RELEASE_AGE, measured_for=None, cause=Cause.CRASH_AFTER_ROLLOUT):
+    released = template("web")
+    released["spec"]["containers"][0]["image"] = "web:next"
+    web = deployment(revision=2, template=released)
+    old = replica_set(web, "old", revision=1, replicas=0, ready=0, age=90_000, template=template("web"))
+    new = replica_set(web, "new", revision=2, age=RELEASE_AGE, template=released)
+    crashing = pod(new, "aaaaa", age=pod_age)
+    crashing["status"]["conditions"] = [{"type": "Ready", "status": "False", "lastTransitionTime": ago(unready_for)}]
+    crashing["status"]["containerStatuses"][0] |= {
+        "ready": False,
+        "restartCount": restarts,
+        "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+        "lastState": {"terminated": {"exitCode": 1, "startedAt": ago(12), "finishedAt": ago(10)}},
+    }
+    gathered = replace(evidence(None, web, old, new, crashing), target=target_of(web))
+    if measured_for is not None:
+        points = tuple((NOW.timestamp() - age, float(age <= measured_for)) for age in range(3600, 0, -15))
+        unready = Measured(Query("pods_not_ready", "", {}, "pods"), (Series({}, points),))
+        gathered = replace(gathered, metrics={"pods_not_ready": unready})
+    hypothesis = Hypothesis(cause=cause, object=target_of(web), confidence=90, summary="exits")
+    return add_onset(case_of(gathered, incident(), NOW), hypothesis).facts.get("failureOnset")
+
+
+@pytest.mark.parametrize(
+    ("unready_for", "restarts", "expected"),
+    [
+        pytest.param(RELEASE_AGE, 10, None, id="never ready"),
+        pytest.param(10, 10, None, id="ready between crashes since its start"),
+        pytest.param(10, 3, Onset.AFTER_LONG_RUN, id="too few restarts for its age"),
+        pytest.param(100, 3, Onset.AFTER_LONG_RUN, id="recently unready"),
+        pytest.param(RELEASE_AGE - 120, 9, Onset.AFTER_SHORT_RUN, id="ready for two minutes"),
+    ],
+)
+def test_from_pod_status(unready_for, restarts, expected):
+    assert find_onset(unready_for=unready_for, restarts=restarts) == expected
+
+
+@pytest.mark.parametrize(
+    ("measured_for", "expected"), [(200, Onset.AFTER_LONG_RUN), (RELEASE_AGE, None), (2100, Onset.BEFORE_CHANGE)]
+)
+def test_from_prometheus_after_the_pods_were_replaced(measured_for, expected):
+    assert find_onset(unready_for=100, restarts=3, pod_age=100, measured_for=measured_for) == expected
+
+
+def test_a_late_oom_kill_does_not_clear_the_release():
+    assert find_onset(unready_for=100, restarts=3, cause=Cause.MEMORY_LEAK) is None
