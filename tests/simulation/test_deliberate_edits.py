@@ -42,7 +42,7 @@ class Shop:
         self.world.add_node("node", cpu="32", memory="64Gi")
         create = self.world.kubectl_apply if applied else self.world.apply
         create(kinds.CONFIG_MAP, "shop", {"metadata": {"name": "web"}, "data": SETTINGS})
-        self.web = Service(self.world, "shop", "web", program, ("1.0", "1.1"), 2, config="web", strategy="Recreate")
+        self.web = Service(self.world, "shop", "web", program, ("1.0", "1.1"), 2, config="web")
         self.web.deploy()
 
     @property

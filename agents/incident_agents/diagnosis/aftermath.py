@@ -10,6 +10,7 @@ release was not at fault at all, but an edit of what it read: the pods that serv
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from datetime import datetime
 from typing import Any
 
@@ -56,10 +57,10 @@ def aftermath(evidence: Evidence, incident: Incident, now: datetime) -> Diagnosi
     after = work_up(seen_since(evidence, measured.started_at), incident, now)
     known = next((h for h in incident.status.hypotheses if h.cause is plan.cause and is_about(h, plan.object)), None)
     # What an edit broke is whole again when that is taken back, though pods are made as they were.
-    reverted = any(step.action is ActionName.REVERT_CHANGE for step in plan.steps)
-    hidden = _hidden(evidence, known, measured.started_at) if known is not None and not reverted else None
+    restored = {step.target.short for step in plan.steps if step.action is ActionName.REVERT_CHANGE}
+    hidden = _hidden(evidence, known, measured.started_at) if known is not None and not restored else None
     next_failure = _absent(evidence, plan.object, measured.started_at)
-    unread = _unread(after.case, known) if known is not None else None
+    unread = _unread(after.case, known, restored) if known is not None else None
     hypotheses = [*filter(None, (hidden, next_failure, unread)), *after.diagnosis.hypotheses][:8]
     return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "after": measured.attempt_id})
 
@@ -80,14 +81,14 @@ def _hidden(evidence: Evidence, known: Hypothesis, changed_at: datetime) -> Hypo
     return known.model_copy(update={"summary": citing.spoken(f"{_next_start(ref)}: {known.summary}", 1024)})
 
 
-def _unread(after: Case, known: Hypothesis) -> Hypothesis | None:
+def _unread(after: Case, known: Hypothesis, restored: Collection[str]) -> Hypothesis | None:
     """In doubt: a program ended that had read what was changed since the pods that serve have started.
 
     It ended either for that or for what its release brought, and only the next start can tell.
     """
     workload = next((one for one in after.workloads if one.ref == str(known.object)), None)
     source = outdated(workload) if workload is not None and "exitCode" in known.facts else ""
-    if not source:
+    if not source or source in restored:
         return None
     summary = (
         f"the next restart, drain or scale-up of {known.object} may fail: {source} was changed after all of its pods "

@@ -62,6 +62,11 @@ class ValueChange:
 
     def is_named_in(self, error: str) -> bool:
         """Return True if an error message names the key, the file, or a word that the edit added or removed."""
+        if self.is_endpoint:
+            # An unreachable endpoint is often reported as invalid. Only a syntax error's location is evidence.
+            return "." in self.key and re.search(rf"{re.escape(self.key)}\W{{1,3}}(?:line )?\d", error) is not None
+        if self.new and any(f"{quote}{self.new}{quote}" in error for quote in "'\""):
+            return True
         names = {self.key, *(set(_TOKEN.findall(self.old)) ^ set(_TOKEN.findall(self.new)))}
         changed_lines = set(self.new.splitlines()) - set(self.old.splitlines())
         names |= {setting[0] for line in changed_lines if (setting := _TOKEN.search(line))}

@@ -49,7 +49,7 @@ def is_rejected(step: Step, situation: Situation, hypothesis: Hypothesis, servic
         change.is_malformed
         or change.is_dangling(services)
         or (not change.new and hypothesis.cause is Cause.CONFIG_MISSING)
-        or (not change.is_endpoint and change.is_named_in(error))
+        or change.is_named_in(error)
         for change in changes
     ]
     if step.target.kind == "CronJob" and _changed_fields(step) & _RELEASE_FIELDS:

@@ -1,0 +1,24 @@
+# Exits with a validation error unless WORKERS is a positive number.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: api, namespace: "${NAMESPACE}", labels: {app: api}}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: api}}
+  template:
+    metadata:
+      labels: {app: api}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: api
+          image: ${IMAGE}
+          imagePullPolicy: IfNotPresent
+          command: [sh, -c, 'test "$$WORKERS" -gt 0 || { echo "invalid WORKERS=$$WORKERS"; exit 2; }; touch /tmp/ready; exec sleep 86400']
+          envFrom: [{configMapRef: {name: settings}}]
+          readinessProbe:
+            exec: {command: [cat, /tmp/ready]}
+            periodSeconds: 2
+          resources:
+            requests: {cpu: 5m, memory: 8Mi}
+            limits: {memory: 32Mi}
