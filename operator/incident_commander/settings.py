@@ -183,7 +183,6 @@ class Settings:
             keep_days=_number("KEEP_DAYS", text("KEEP_DAYS") or "30"),
             keep_count=_number("KEEP_COUNT", text("KEEP_COUNT") or "2000"),
             notify_format=notify,
-            alertmanager_url=text("ALERTMANAGER_URL") or None,
             notify_links=_pairs("NOTIFY_LINKS", text("NOTIFY_LINKS"), "Dashboard=https://grafana.example/d/1"),
             health_bind=Address.parse(text("HEALTH_BIND") or "0.0.0.0:8081", "HEALTH_BIND"),
             log_level=LogLevel(level.lower()),
