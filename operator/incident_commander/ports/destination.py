@@ -52,6 +52,8 @@ class Notice:
     """Everything the plan affects, in one line."""
     informational: bool = False
     """True for a digest in which no Incident needs a human. It must not page."""
+    cluster: str = ""
+    """The installation's ``clusterLabels``, such as ``cluster=east``."""
 
 
 class Destination(Protocol):

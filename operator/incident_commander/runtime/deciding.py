@@ -14,7 +14,7 @@ from incident_commander.errors import ConfigurationError, IncidentCommanderError
 from incident_commander.notifier.decisions.decisions import Decisions
 from incident_commander.notifier.decisions.people import people_of
 from incident_commander.ports import Answer, Chat, Cluster
-from incident_commander.runtime.destinations import configured
+from incident_commander.runtime.destinations import read_destinations
 from incident_commander.runtime.drivers import read_yaml
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
@@ -32,7 +32,8 @@ _log = structlog.get_logger("incident_commander.decisions")
 def add_decisions(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
     """Carry out what people decide in chats. Nothing runs where no destination is listened to."""
     decisions = Decisions(cluster, process.person, partial(people, process.settings), process.clock)
-    for name, found in configured(process.settings).items():
+    entries, _ = read_destinations(process.settings)
+    for name, found in entries.items():
         if _LISTENING in found.options:
             process.serve(partial(listen, name, SlackButtons(found.options), decisions.answer, lease, process.stop))
 

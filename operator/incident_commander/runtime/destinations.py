@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
+
 from incident_commander.adapters.destinations import BY_FORMAT, DRIVERS
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Destination
@@ -18,28 +20,56 @@ MOST = 16
 
 def configured(settings: Settings) -> dict[str, Configured[Destination]]:
     """All of them by name. Raises ``ConfigurationError``."""
+    found, problems = read_destinations(settings)
+    if problems:
+        raise ConfigurationError(next(iter(problems.values())))
+    return found
+
+
+def read_destinations(settings: Settings) -> tuple[dict[str, Configured[Destination]], dict[str, str]]:
+    """Return the well-formed destinations and the errors of the others, by name ("" for the whole file)."""
     found: dict[str, Configured[Destination]] = {}
+    problems: dict[str, str] = {}
     if (file := settings.notify_destinations_file) is not None:
+        where = f"{PREFIX}NOTIFY_DESTINATIONS_FILE: {file}"
         try:
-            found = parsed(file.read_text(encoding="utf-8"))
+            found, errors = _parse_each(file.read_text(encoding="utf-8"))
+            problems = {name: f"{where}: {error}" for name, error in errors.items()}
         except (OSError, UnicodeDecodeError) as error:
-            raise ConfigurationError(f"{PREFIX}NOTIFY_DESTINATIONS_FILE: {file} cannot be read: {error}") from error
+            problems[""] = f"{where} cannot be read: {error}"
         except ConfigurationError as error:
-            raise ConfigurationError(f"{PREFIX}NOTIFY_DESTINATIONS_FILE: {file}: {error}") from error
+            problems[""] = f"{where}: {error}"
     of_old = {"url": settings.notify_url, "urlFile": settings.notify_url_file, "tokenFile": settings.notify_token_file}
     options = {name: str(value) for name, value in of_old.items() if value is not None}
     if options.keys() & {"url", "urlFile"}:
         if WEBHOOK in found:
-            raise ConfigurationError(
+            problems[""] = (
                 f"{PREFIX}NOTIFY_DESTINATIONS_FILE: {WEBHOOK} is the destination that {PREFIX}NOTIFY_URL or "
                 f"{PREFIX}NOTIFY_URL_FILE names; choose another name, or leave that setting out"
             )
         found[WEBHOOK] = Configured(BY_FORMAT[settings.notify_format], options)
     if len(found) > MOST:
-        raise ConfigurationError(f"there are {len(found)} destinations of messages; at most {MOST} can be served")
-    return found
+        problems[""] = f"there are {len(found)} destinations of messages; at most {MOST} can be served"
+    return dict(list(found.items())[:MOST]), problems
+
+
+def _parse_each(text: str) -> tuple[dict[str, Configured[Destination]], dict[str, str]]:
+    document = read_yaml(text)
+    if not isinstance(document, Mapping):
+        return _entries(document), {}
+    found, errors = dict[str, Configured[Destination]](), dict[str, str]()
+    for name, entry in document.items():
+        try:
+            found |= _entries({name: entry})
+        except ConfigurationError as error:
+            errors[name] = str(error)
+    return found, errors
 
 
 def parsed(text: str) -> dict[str, Configured[Destination]]:
     """The file's content: ``NAME: {type: slack, ...}``. Raises ``ConfigurationError`` that says where and what."""
-    return entries(read_yaml(text), DRIVERS, "a destination", "{type: slack, urlFile: ...}")
+    return _entries(read_yaml(text))
+
+
+def _entries(document: object) -> dict[str, Configured[Destination]]:
+    return entries(document, DRIVERS, "a destination", "{type: slack, urlFile: ...}")

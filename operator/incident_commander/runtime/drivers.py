@@ -45,10 +45,15 @@ def entries(found: object, drivers: Mapping[str, Driver[Port]], one: str, exampl
     return {str(name): _configured(str(name), entry, drivers, one, example) for name, entry in found.items()}
 
 
+def is_valid_name(name: str) -> bool:
+    """Return True if the name is a DNS label."""
+    return _NAME.fullmatch(name) is not None
+
+
 def _configured(
     name: str, entry: object, drivers: Mapping[str, Driver[Port]], one: str, example: str
 ) -> Configured[Port]:
-    if not _NAME.fullmatch(name):
+    if not is_valid_name(name):
         raise ConfigurationError(
             f"{one} is called {name[:80]!r}; a name has up to 63 small letters, digits and hyphens"
         )

@@ -7,8 +7,10 @@ from functools import partial
 from incident_commander.adapters.options import address as parse_address
 from incident_commander.adapters.prometheus.alertmanager import fetch_alert_states
 from incident_commander.api.incident import Incident
+from incident_commander.api.reasons import Reason
 from incident_commander.coordinator.problem import problem_interest
 from incident_commander.coordinator.problem_monitor import ProblemMonitor
+from incident_commander.coordinator.unusable_settings import Unusable
 from incident_commander.errors import ConfigurationError
 from incident_commander.guards.undone_changes import MemoryForPeople
 from incident_commander.notifier.delivery import Delivery
@@ -17,10 +19,11 @@ from incident_commander.notifier.policies import Policies, otherwise
 from incident_commander.notifier.reporting import Reporting, report_interest
 from incident_commander.notifier.schedule import Rules, interest, settled
 from incident_commander.ports import Cluster, Destination, TakesFiles
-from incident_commander.runtime.destinations import WEBHOOK, configured
+from incident_commander.runtime.destinations import CONFIG_MAP, WEBHOOK, configured
 from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 from incident_commander.runtime.report_file import ReportFiles
+from incident_commander.runtime.senders import build_senders
 from incident_commander.settings import PREFIX, Settings
 
 
@@ -40,11 +43,18 @@ class Notifying:
 
     def __init__(self, process: Process, cluster: Cluster) -> None:
         settings = process.settings
-        found = destinations(settings)
+        found, problems = build_senders(settings)
+        errors, links = list(problems.values()), dict(settings.notify_links)
         for name, address in settings.notify_links.items():
             if wrong := wrong_places(address):
                 known = ", ".join(f"{{{place}}}" for place in PLACES)
-                raise ConfigurationError(f"{PREFIX}NOTIFY_LINKS: {name} has {{{wrong[0]}}}; there are {known}")
+                errors.append(f"{PREFIX}NOTIFY_LINKS: {name} has {{{wrong[0]}}}; there are {known}")
+                del links[name]
+        config_map = (settings.namespace, CONFIG_MAP)
+        self._warnings = [
+            Unusable(cluster, process.clock, config_map, Reason.NOT_DELIVERED, f"At startup: {error}")
+            for error in errors
+        ]
         of_old = {WEBHOOK} if settings.notify_url or settings.notify_url_file else set()
         self._process = process
         alert_states = None
@@ -62,7 +72,7 @@ class Notifying:
                 clock=process.clock,
                 telemetry=process.telemetry,
                 rules=self._rules,
-                links=settings.notify_links,
+                links=links,
                 history=history,
             )
             for name, destination in found.items()
@@ -92,6 +102,8 @@ class Notifying:
         Without a destination policies are read all the same: each says then that it tells nobody.
         """
         self._process.repeat("notification-policies", self._policies.read, lease)
+        for index, warning in enumerate(self._warnings):
+            self._process.repeat(f"notification-settings-{index}", warning.tell, lease)
         if self._deliveries:
             self._process.add("problem-monitor", self._monitor.reconcile, problem_interest, lease)
         for name, delivery in self._deliveries.items():

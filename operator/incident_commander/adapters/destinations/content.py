@@ -117,6 +117,7 @@ def content(notice: Notice, *, buttons: bool = False) -> Content:
     cause = notice.cause if notice.cause != Cause.UNKNOWN else ""
     what = ", ".join(filter(None, [cause or notice.alert, notice.target or notice.name]))
     where = f" in {notice.namespace}" if notice.namespace else ""
+    where += f" ({notice.cluster})" if notice.cluster else ""
     # The plan is told once, where the message repeats it.
     message = line(notice.message.replace(notice.plan, "").strip(" :") if notice.plan else notice.message)
     if message.partition(" ")[0].isalpha():  # a sentence, and no name of an object

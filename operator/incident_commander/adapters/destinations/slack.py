@@ -14,7 +14,7 @@ def slack_body(notice: Notice) -> dict[str, str]:
     about = [f"{notice.namespace}/{notice.name}"] if notice.name else []
     title, _ = meaning(notice)
     lines = [
-        " · ".join([f"*{title}*", notice.severity, *about, *filter(None, [notice.target])]),
+        " · ".join([f"*{title}*", notice.severity, *about, *filter(None, [notice.target, notice.cluster])]),
         notice.message,
         *(() if notice.name else notice.evidence),  # a digest names its Incidents
         f"Alert: {notice.alert}" if notice.alert else "",

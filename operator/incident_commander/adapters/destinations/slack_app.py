@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from slack_sdk.web.async_client import AsyncWebClient
 
 _LONGEST_HEADER = 150
+_MAX_BLOCK_ID_LENGTH = 255
 _MARKS = {
     Tone.URGENT: "\N{LARGE RED CIRCLE}",
     Tone.PRESSING: "\N{LARGE ORANGE CIRCLE}",
@@ -166,7 +167,10 @@ def _message(notice: Notice, with_buttons: bool) -> dict[str, Any]:
         blocks.append({"type": "context", "elements": [_plain(said.about)]})
     if decisions:
         value = f"{notice.namespace}/{notice.name}/{notice.plan_digest}"
-        blocks.append({"type": "actions", "elements": [_button(decision, value) for decision in decisions]})
+        # Slack returns the block's ID with each press. Names repeat across clusters; UIDs do not.
+        origin = f"incident:{notice.uid}:{notice.cluster}"[:_MAX_BLOCK_ID_LENGTH]
+        buttons = [_button(decision, value) for decision in decisions]
+        blocks.append({"type": "actions", "block_id": origin, "elements": buttons})
     return {"text": _escaped(f"{said.verdict} {said.wanted}"), "blocks": blocks}
 
 

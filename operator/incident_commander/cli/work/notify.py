@@ -17,7 +17,7 @@ from incident_commander.cli.render.text import duration, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.files import read_objects
 from incident_commander.cli.work.session import Desk, read_as
-from incident_commander.errors import NotDelivered, NotFound
+from incident_commander.errors import ConfigurationError, NotDelivered, NotFound
 from incident_commander.notifier.messages import notice_of
 from incident_commander.notifier.policies import mistakes, otherwise, understood, unknown_in
 from incident_commander.notifier.preview import example, just_now, preview
@@ -25,6 +25,7 @@ from incident_commander.notifier.sample import sample
 from incident_commander.notifier.schedule import REMINDER, Rules
 from incident_commander.ports import Notice
 from incident_commander.runtime.destinations import configured
+from incident_commander.runtime.senders import build_senders
 from incident_commander.settings import Settings
 
 _SHOWN_FOR = timedelta(days=1)
@@ -120,7 +121,9 @@ def _destinations(policies: Sequence[NotificationPolicy]) -> list[str]:
 async def test(desk: Desk, destination: str, event: NotificationEvent | None, severity: Severity) -> None:
     """Send one message that says what it is; with an event, one that looks as it would in earnest."""
     desk.trying(f"send a test message to {destination}")
-    found = configured(Settings.from_environment(os.environ))
+    found, problems = build_senders(Settings.from_environment(os.environ))
+    if problem := problems.get(destination) or (destination not in found and problems.get("")):
+        raise ConfigurationError(problem)
     if destination not in found:
         there = f"here are {', '.join(found)}" if found else "no destination is set here"
         advice = "run it where the addresses are: kubectl exec -n incident-commander deploy/coordinator -- " + (
@@ -129,7 +132,7 @@ async def test(desk: Desk, destination: str, event: NotificationEvent | None, se
         raise CommandError(desk.tried, there, advice, ExitCode.NOT_FOUND)
     notice = sample(event, severity, desk.now()) if event is not None else _plain(destination, desk.now())
     try:
-        await found[destination].make().send(notice, notice.uid)
+        await found[destination].send(notice, notice.uid)
     except NotDelivered as error:
         raise CommandError(desk.tried, str(error), "mend what is named, then repeat", ExitCode.NO) from error
     desk.out.print(styled(f"{destination} took the message."))

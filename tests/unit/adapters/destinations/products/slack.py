@@ -72,6 +72,7 @@ class Button(Schema):
 
 class Actions(Schema):
     type: Literal["actions"]
+    block_id: Annotated[str, Field(max_length=255)] = ""
     elements: Annotated[list[Button], Field(max_length=25)]
 
 

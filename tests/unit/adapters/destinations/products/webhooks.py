@@ -97,7 +97,7 @@ class Webhook(HttpProduct):
         return web.Response()
 
     def text(self, body: dict[str, Any]) -> str:
-        return "\n".join([body["event"], body["cause"], body["message"], *body["commands"]])
+        return "\n".join([body["event"], body["cause"], body.get("cluster", ""), body["message"], *body["commands"]])
 
 
 class SlackWebhook(Webhook):
@@ -133,5 +133,9 @@ class CloudEvents(HttpProduct):
         assert told["Content-Type"] == "application/cloudevents+json"
         assert event.keys() >= {"specversion", "id", "source", "type"}
         assert (event["specversion"], event["id"]) == ("1.0", told["webhook-id"])
-        self.read.append("\n".join([event["type"], event["data"]["cause"], *event["data"]["commands"]]))
+        self.read.append(
+            "\n".join(
+                [event["type"], event["data"]["cause"], event["data"].get("cluster", ""), *event["data"]["commands"]]
+            )
+        )
         return web.Response(status=204)
