@@ -141,6 +141,8 @@ notifications:
   people: []
   # -- Where messages lead to, as NAME: address, for example Dashboard: https://grafana.example/d/1?var-ns={namespace}. {namespace}, {name}, {kind}, {target}, {alert} and {runbook} are those of the Incident.
   links: {}
+  # -- Alertmanager from which silences are read, for example http://alertmanager-operated.monitoring:9093. If empty, silences do not pause paging.
+  alertmanagerUrl: ""
   # -- JSON, or Slack for Slack-compatible incoming webhooks.
   format: JSON
   urlSecret:

@@ -251,7 +251,7 @@ async def prepare(
     if any(scenario.messages for scenario in scenarios):
         told = await stack.enter_async_context(channels(api, private, MEMBERS))
     if not by_chart:
-        settings = told.settings if told is not None else {}
+        settings = {**told.settings, "INCIDENT_COMMANDER_ALERTMANAGER_URL": watching.alertmanager} if told else {}
         running = await operator(identities, installation, OUT / "logs", watching.prometheus, settings)
     run = f"{int(time.time()) % 36**4:04x}"
     recorder = Recorder(bundles, watching) if bundles is not None else None

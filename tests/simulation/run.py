@@ -17,6 +17,7 @@ from incident_rehearsal.scenarios.scenario import Stage, Truth
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
 from tests.simulation.leaks import assert_no_leaks
+from tests.simulation.paging import Pager, assert_pages_follow_state
 
 EXECUTOR_USER = "system:serviceaccount:incident-commander:executor"
 WORKLOADS = {"deployments.apps", "statefulsets.apps", "daemonsets.apps", "pods", "nodes", "cronjobs.batch"} | {
@@ -64,12 +65,19 @@ async def rehearse(
     disturb: Callable[[RehearsedSystem], None] = lambda system: None,
     seconds: float = 3 * 3600,
     disabled_actions: frozenset[ActionName] = frozenset(),
+    paging: bool = False,
     **spec: Any,
 ) -> Run:
     """Run a scenario until all of its Incidents have ended (and then five minutes more, for late surprises)."""
-    world = World(seed)
-    system = RehearsedSystem(world, policies=[policy(mode, **spec)], disabled_actions=disabled_actions)
+    world, pager = World(seed), Pager()
+    system = RehearsedSystem(
+        world,
+        policies=[policy(mode, **spec)],
+        disabled_actions=disabled_actions,
+        destinations={"pager": pager} if paging else {},
+    )
     stage = SCENARIOS[scenario].prepare(world)
+    pager.is_healthy = stage.healthy
     before: list[Any] = []
 
     def noticed() -> bool:
@@ -89,6 +97,7 @@ def hold(run: Run) -> None:
     assert_no_leaks(run.system)
     users = {entry.call.user for entry in run.workload_writes()}
     assert users <= {EXECUTOR_USER}, "only the executor writes to workloads"
+    assert_pages_follow_state(run.system)
     agents = [Agent.model_validate(stored) for stored in run.system.world.api.store.scan(kinds.AGENT)]
     for incident in run.incidents:
         status = incident.status

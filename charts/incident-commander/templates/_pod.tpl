@@ -344,6 +344,9 @@ mounts: []
 {{- end -}}
 {{- with .Values.notifications -}}
 {{- if or .urlSecret.name .destinations -}}
+{{- with .alertmanagerUrl -}}
+{{- $_ := set $found "env" (append $found.env (dict "name" "INCIDENT_COMMANDER_ALERTMANAGER_URL" "value" .)) -}}
+{{- end -}}
 {{- $links := list -}}
 {{- range $name, $address := .links -}}
 {{- $links = append $links (printf "%s=%s" $name $address) -}}

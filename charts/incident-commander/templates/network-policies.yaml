@@ -167,6 +167,9 @@ spec:
         {{- $ports = append $ports (.port | default (get (dict "tls" 465 "none" 25) (toString .encryption)) | default 587 | toString) }}
         {{- end }}
         {{- end }}
+        {{- if and (eq $name "notifications") $.Values.notifications.alertmanagerUrl }}
+        {{- $ports = append $ports (include "incident-commander.urlPort" $.Values.notifications.alertmanagerUrl) }}
+        {{- end }}
         {{- range uniq $ports }}
         - {port: {{ . }}, protocol: TCP}
         {{- end }}

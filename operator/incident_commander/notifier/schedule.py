@@ -313,13 +313,14 @@ def _news(
 ) -> Iterator[tuple[TimelineEntry, str]]:
     """What happened since, as far as it wants to know."""
     outcomes = policy.spec.match.outcomes
-    called = told.at is not None and told.page is not PageState.RESOLVED
+    called = told.at is not None
     for entry in since(incident.status.timeline, incident.status.delivered[notify.destination]):
         events = meanings(entry)
         if outcomes and entry.outcome is not None and entry.outcome not in outcomes:
             continue
         event = next((event for event in events if event in notify.events), None)
-        if event is None and notify.follow_up and called and Event.ENDED in events:
+        redundant = told.page is PageState.RESOLVED and entry.outcome is Outcome.SELF_HEALED
+        if event is None and notify.follow_up and called and Event.ENDED in events and not redundant:
             event = Event.ENDED
         if event is not None:
             called = True

@@ -105,6 +105,13 @@ async def test_a_change_in_between_has_it_looked_at_anew() -> None:
     assert "keeps changing" in await desk.decisions.answer(snooze)
 
 
+async def test_press_outlasts_a_burst_of_write_conflicts() -> None:
+    desk = Desk()
+    desk.world.faults.inject(lambda: errors.Conflict("changed"), user="ann@example.com", times=10)
+    await desk.decisions.answer(CLAIM)
+    assert desk.claim is not None
+
+
 async def test_of_an_incident_that_is_gone_a_stranger_learns_nothing() -> None:
     gone = Press("slack", "T1/U1", "ann", "Claim", "shop", "gone", "")
     assert await Desk().decisions.answer(gone) == "There is no such Incident any more."

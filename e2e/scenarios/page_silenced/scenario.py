@@ -1,0 +1,67 @@
+"""An escalation step pages; a claim and a silence acknowledge the page, and a manual fix resolves it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from datetime import UTC, datetime, timedelta
+
+import aiohttp
+
+from e2e.harness.stage import Stage
+from e2e.harness.waiting import NotYet, wait_for
+
+LETTER = "M"
+MESSAGES = True
+REMINDER_SECONDS = 60
+
+
+async def play(stage: Stage) -> None:
+    channels = stage.channels
+    assert channels is not None
+    await stage.deploy("web")
+    await stage.roll_out("web", image=stage.variables["MISSING_IMAGE"])
+    name = await stage.incident()
+    uid = (await stage.ended(name, "Escalated", "Expired"))["metadata"]["uid"]
+
+    async def wait_for_page(action: str, seconds: float = 90) -> None:
+        async def check() -> None:
+            if (last := channels.pagerduty.alerts.get(uid)) != action:
+                raise NotYet(f"last event: {last}")
+
+        await wait_for(f"PagerDuty event {action}", check, seconds=seconds, say=stage.say, every=0.5)
+
+    await wait_for_page("trigger")
+    await stage.cli("claim", name)
+    await wait_for_page("acknowledge")
+    await stage.cli("claim", name, "--release")
+    await wait_for_page("trigger")
+
+    async with _silence(stage.monitoring.alertmanager, stage.namespace):
+        await wait_for_page("acknowledge")
+        await asyncio.sleep(REMINDER_SECONDS + 10)
+        page = (await stage.read(name))["status"]["told"]["webhook"].get("page")
+        stage.check(page == "Acknowledged", "no reminder is sent during the silence", str(page))
+        await stage.roll_out("web", image=stage.variables["IMAGE"])
+        await wait_for_page("resolve", seconds=480)
+    stage.attempted(await stage.read(name))
+
+
+@asynccontextmanager
+async def _silence(alertmanager: str, namespace: str) -> AsyncIterator[None]:
+    now = datetime.now(UTC)
+    body = {
+        "matchers": [{"name": "namespace", "value": namespace, "isRegex": False}],
+        "startsAt": now.isoformat(),
+        "endsAt": (now + timedelta(minutes=20)).isoformat(),
+        "createdBy": "e2e",
+        "comment": "Scenario page-silenced",
+    }
+    async with aiohttp.ClientSession(raise_for_status=True, timeout=aiohttp.ClientTimeout(total=10)) as session:
+        async with session.post(f"{alertmanager}/api/v2/silences", json=body) as response:
+            silence = (await response.json())["silenceID"]
+        try:
+            yield
+        finally:
+            (await session.delete(f"{alertmanager}/api/v2/silence/{silence}")).release()
