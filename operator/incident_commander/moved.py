@@ -1,4 +1,4 @@
-"""Where modules of earlier releases are now: what was written against them goes on working.
+"""Where modules and names of earlier releases are now: what was written against them goes on working.
 
 A module that is asked for by an old path is the very module of the new one, so that every class exists once.
 """
@@ -9,13 +9,16 @@ import importlib
 import sys
 import warnings
 from collections.abc import Callable, Mapping, Sequence
-from importlib.machinery import ModuleSpec
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
 from pathlib import Path
 from types import ModuleType
 
 _TABLE = Path(__file__).with_name("moved.txt").read_text(encoding="utf-8")
-MOVED: Mapping[str, str] = dict(line.split(" ") for line in _TABLE.splitlines())
+_ROWS = [line.split(" ") for line in _TABLE.splitlines()]
+MOVED: Mapping[str, str] = {old: new for old, new in _ROWS if ":" not in old}
 """Old path → new path; what is below a moved package moved with it."""
+MOVED_NAMES: Mapping[str, str] = {old: new for old, new in _ROWS if ":" in old}
+"""Old ``module:name`` → its successor, or its shim in ``compat``."""
 
 
 def present(path: str) -> str | None:
@@ -28,8 +31,39 @@ def present(path: str) -> str | None:
     return MOVED[start] + path.removeprefix(start)
 
 
+def _group_names() -> dict[str, dict[str, str]]:
+    """Group the moved names by the current path of the module that used to define them."""
+    modules: dict[str, dict[str, str]] = {}
+    for old, new in MOVED_NAMES.items():
+        module, _, name = old.partition(":")
+        modules.setdefault(present(module) or module, {})[name] = new
+    return modules
+
+
+_NAMES_BY_MODULE = _group_names()
+
+
+class _MovedNamesLoader(SourceFileLoader):
+    """Loads a module and adds a ``__getattr__`` that imports its moved names on first use."""
+
+    def exec_module(self, module: ModuleType) -> None:
+        super().exec_module(module)
+        names, fallback = _NAMES_BY_MODULE[self.name], vars(module).get("__getattr__")
+
+        def resolve(name: str) -> object:
+            if name in names:
+                path, _, successor = names[name].partition(":")
+                warnings.warn(f"{self.name}.{name} has moved to {path}.{successor}", DeprecationWarning, stacklevel=2)
+                return getattr(importlib.import_module(path), successor)
+            if fallback is not None:
+                return fallback(name)
+            raise AttributeError(f"module {self.name!r} has no attribute {name!r}")
+
+        vars(module)["__getattr__"] = resolve
+
+
 class _Moved:
-    """Answers for old paths alone. It comes first: a moved package would else yield a second copy of its modules.
+    """Finds old paths and modules with moved names. It comes first, or a moved package would be loaded twice.
 
     It has no base classes: to import ``importlib.abc`` takes a tenth of what a short command does.
     """
@@ -37,6 +71,11 @@ class _Moved:
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
+        if fullname in _NAMES_BY_MODULE:
+            spec = PathFinder.find_spec(fullname, path, target)
+            if spec is not None and isinstance(spec.loader, SourceFileLoader):
+                spec.loader = _MovedNamesLoader(fullname, spec.loader.path)
+            return spec
         if not fullname.startswith("incident_") or present(fullname) is None:
             return None
         return ModuleSpec(fullname, self)  # type: ignore[arg-type]

@@ -1,0 +1,105 @@
+"""Deprecated helpers of the diagnosis engine."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from decimal import Decimal
+
+from incident_agents.diagnosis.analysers.running.probe_details import Failing, listened
+from incident_agents.diagnosis.analysers.scheduling.filters import requested
+from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.engine import ranked_of, work_up
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.metrics.measures import Measure
+from incident_agents.diagnosis.workload import Workload
+from incident_commander.api.causes import Cause
+from incident_commander.api.incident import Incident
+from incident_commander.api.kinds import Kind
+from incident_commander.evidence import fields, pods
+from incident_commander.evidence.evidence import Evidence, Log
+from incident_commander.ports import Object
+
+_MAX_LINES, _INTERRUPTED = 40, 78
+_SHUTDOWN = re.compile(r"SIGTERM|signal 15|shutting down|terminated", re.IGNORECASE)
+_PROGRESS = re.compile(r"\b(?P<done>\d{1,9}) ?(?:/|of) ?(?P<all>\d{1,9})\b|(?<![\d.])(?P<percent>\d{1,2}) ?%")
+
+
+@dataclass(frozen=True, slots=True)
+class Asking:
+    """An analyser's topic, causes and required evidence."""
+
+    topic: str
+    causes: frozenset[Cause]
+    kinds: tuple[Kind, ...] = ()
+    logs: bool = False
+    measures: tuple[Measure, ...] = ()
+    each: bool = False
+    queries: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Row:
+    """The object and the facts of one cause."""
+
+    object: str
+    facts: tuple[str, ...]
+
+
+def free(node: Object, here: Sequence[Object], resource: str) -> Decimal | None:
+    """Return the node's allocatable amount of a resource minus the requests of the pods in ``here``."""
+    room = fields.mapping(node, "status", "allocatable") or fields.mapping(node, "status", "capacity")
+    if not room:
+        return None
+    if resource == "pods":
+        held = fields.quantity(room, "pods")
+        return held - len(here) if held is not None else None
+    return (fields.quantity(room, resource) or Decimal(0)) - sum((requested(p, resource) for p in here), Decimal(0))
+
+
+def of_ref(case: Case, ref: str) -> Workload | None:
+    """Return the workload with this reference."""
+    return next((w for w in case.workloads if w.ref == ref), None)
+
+
+def _shows_shutdown(log: Log) -> bool:
+    return any(_SHUTDOWN.search(line[:500]) for line in log.lines[-3:])
+
+
+def interrupted(case: Case, failing: Failing) -> int:
+    """Return the confidence that the probe killed a container that was still starting."""
+    if fields.mapping(failing.container.spec, "startupProbe") and failing.probe != "startup":
+        return 0
+    logs = [log for log in case.logs(failing.pod, failing.container.name) if log.previous or _shows_shutdown(log)]
+    if not logs or listened(case, failing.pod, failing.container.name):
+        return 0
+    found = [m for line in logs[-1].lines[-_MAX_LINES:] for m in _PROGRESS.finditer(line[:500])]
+    shares = [int(m["done"]) / int(m["all"]) if m["all"] else int(m["percent"]) / 100 for m in found if m["all"] != "0"]
+    return _INTERRUPTED if len(shares) > 1 and shares == sorted(shares) and shares[0] < shares[-1] < 1 else 0
+
+
+def alive(workload: Workload) -> bool:
+    """Return True if the workload has a ready pod."""
+    return any(pods.ready(p) for p in workload.living)
+
+
+def within(text: str) -> str:
+    """Replace the Markdown table of causes in the text with the current one."""
+    return re.sub(r"\| cause \| object \| facts \|\n(?:\|[^\n]*\n)*", lambda _: table() + "\n", text)
+
+
+def table() -> str:
+    """Return a Markdown table of each cause's object and facts."""
+    lines = ["| cause | object | facts |", "|---|---|---|"]
+    for cause in Cause:
+        facts = " ".join(f"`{fact}`" for fact in cause.record.facts.split())
+        lines.append(f"| {cause} | {cause.record.object} | {facts or 'none'} |")
+    return "\n".join(lines)
+
+
+def weigh(evidence: Evidence, incident: Incident | None, now: datetime) -> list[Finding]:
+    """Return all findings, the most confident first."""
+    workup = work_up(evidence, incident, now)
+    return ranked_of(workup.case, workup.found)

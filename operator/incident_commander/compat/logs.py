@@ -1,0 +1,129 @@
+"""Deprecated log matchers and summaries."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from incident_commander.api.causes import Cause
+from incident_commander.evidence.logs.failures import FailureKind
+from incident_commander.evidence.logs.levels import Level
+from incident_commander.evidence.logs.matcher import SEARCHED, own_words
+from incident_commander.evidence.logs.records import _missing_in
+from incident_commander.evidence.logs.summary import LogSummary, Template
+
+RARE_RECORDS = 200
+RARE_SHARE = 0.001
+_NUMBERED = (
+    (60, Level.FATAL),
+    (50, Level.ERROR),
+    (40, Level.WARN),
+    (30, Level.INFO),
+    (20, Level.DEBUG),
+    (10, Level.TRACE),
+)
+
+
+class AnyCase:
+    """A wrapper around a compiled pattern."""
+
+    def __init__(self, pattern: re.Pattern[str]) -> None:
+        self._pattern = pattern
+
+    def search(self, line: str) -> re.Match[str] | None:
+        """Return the first match in the line."""
+        return self._pattern.search(line)
+
+    def found(self, line: str) -> bool:
+        """Return True if the line matches."""
+        return self.search(line) is not None
+
+
+class Words:
+    """A log pattern with the literal substrings that a matching line may contain."""
+
+    __slots__ = ("_pattern", "pieces")
+
+    def __init__(self, pattern: re.Pattern[str], pieces: tuple[str, ...]) -> None:
+        self._pattern = AnyCase(pattern)
+        self.pieces = pieces
+
+    def search(self, line: str) -> re.Match[str] | None:
+        """Return the first match in the line."""
+        return self._pattern.search(line[:SEARCHED])
+
+    def match(self, line: str) -> re.Match[str] | None:
+        """Return the first match, ignoring text that the line only quotes."""
+        line = line[:SEARCHED]
+        if not self._pattern.found(line) or ((own := own_words(line)) is not line and not self._pattern.found(own)):
+            return None
+        return self._pattern.search(line)
+
+
+@dataclass(frozen=True, slots=True)
+class Sign:
+    """A log pattern that indicates a database failure, and the pattern that ends it."""
+
+    cause: Cause
+    kind: str
+    words: Words
+    over: Words | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Pattern:
+    """A log pattern for one kind of failure."""
+
+    kind: FailureKind
+    hint: str
+    form: re.Pattern[str] | None = None
+    system: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Unread:
+    """Counts of the parts of a log that were skipped."""
+
+    skipped_bytes: int = 0
+    stopped: bool = False
+    cut_lines: int = 0
+    cut_bytes: int = 0
+    binary_lines: int = 0
+    untemplated: int = 0
+    uncounted_failures: int = 0
+
+    @property
+    def complete(self) -> bool:
+        """True if nothing was skipped."""
+        return self == Unread()
+
+    def words(self) -> tuple[str, ...]:
+        """Describe the result."""
+        said = (
+            (self.skipped_bytes, f"{self.skipped_bytes:,} bytes were not read"),
+            (self.stopped, "reading stopped at the limit; the log goes on"),
+            (self.cut_lines, f"{self.cut_lines:,} lines were too long and were cut ({self.cut_bytes:,} bytes)"),
+            (self.binary_lines, f"{self.binary_lines:,} lines are binary and were not interpreted"),
+            (self.untemplated, f"{self.untemplated:,} records have yet other shapes and were only counted"),
+            (self.uncounted_failures, f"{self.uncounted_failures:,} failures of yet other dependencies were left out"),
+        )
+        return tuple(words for amount, words in said if amount)
+
+
+def rare_of(summary: LogSummary) -> tuple[Template, ...]:
+    """Return the rare warning and error templates of a log."""
+    if summary.records < RARE_RECORDS:
+        return ()
+    most = max(1, int(summary.records * RARE_SHARE))
+    return tuple(t for t in summary.templates if t.count <= most and t.level >= Level.WARN)
+
+
+def of_number(number: float) -> Level:
+    """Convert a numeric pino or Bunyan log level."""
+    return next((level for least, level in _NUMBERED if number >= least), Level.UNKNOWN)
+
+
+def missing_in(templates: Sequence[Template], other: Sequence[Template]) -> tuple[Template, ...]:
+    """Return the templates that have no counterpart in ``other``."""
+    return _missing_in(other, templates)

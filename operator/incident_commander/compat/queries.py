@@ -1,0 +1,115 @@
+"""Deprecated PromQL builders."""
+
+from __future__ import annotations
+
+from incident_commander.api.meta import TargetRef
+from incident_commander.evidence.queries import equals, matches, pod_pattern
+from incident_commander.ports import Query
+
+
+def _of_pods(
+    name: str, template: str, target: TargetRef, container: str | None, unit: str, window_seconds: int | None = None
+) -> Query:
+    params = {"namespace": target.namespace or "", "kind": target.kind, "name": target.name}
+    selectors = [equals("namespace", target.namespace or "")]
+    if target.kind == "Pod":
+        selectors.append(equals("pod", target.name))
+    elif target.kind != "Namespace":
+        selectors.append(matches("pod", pod_pattern(target.kind, target.name)))
+    if container is None:
+        selectors += ['container!=""', 'container!="POD"']
+    else:
+        selectors.append(equals("container", container))
+        params["container"] = container
+    if window_seconds is not None:
+        params["window"] = str(window_seconds)
+    return Query(name, template.replace("%s", ",".join(selectors)), params, unit)
+
+
+def memory_limit(target: TargetRef, container: str | None = None) -> Query:
+    """Query the containers' memory limits."""
+    return _of_pods(
+        "container_memory_limit",
+        'kube_pod_container_resource_limits{%s,resource="memory"}',
+        target,
+        container,
+        "bytes",
+    )
+
+
+def cpu_limit(target: TargetRef, container: str | None = None) -> Query:
+    """Query the containers' CPU limits."""
+    return _of_pods(
+        "container_cpu_limit", 'kube_pod_container_resource_limits{%s,resource="cpu"}', target, container, "cores"
+    )
+
+
+def _of_workload(name: str, metric: str, target: TargetRef) -> Query:
+    label = target.kind.lower()
+    selector = f"{equals('namespace', target.namespace or '')},{equals(label, target.name)}"
+    params = {"namespace": target.namespace or "", "kind": target.kind, "name": target.name}
+    return Query(name, f"{metric}{{{selector}}}", params, "replicas")
+
+
+def replicas_desired(target: TargetRef) -> Query:
+    """Query a workload's desired replicas."""
+    metric = {"StatefulSet": "kube_statefulset_replicas"}.get(target.kind, "kube_deployment_spec_replicas")
+    return _of_workload("workload_replicas_desired", metric, target)
+
+
+def replicas_available(target: TargetRef) -> Query:
+    """Query a workload's available replicas."""
+    metric = {"StatefulSet": "kube_statefulset_status_replicas_available"}.get(
+        target.kind, "kube_deployment_status_replicas_available"
+    )
+    return _of_workload("workload_replicas_available", metric, target)
+
+
+def _of_hpa(name: str, metric: str, namespace: str, hpa: str) -> Query:
+    selector = f"{equals('namespace', namespace)},{equals('horizontalpodautoscaler', hpa)}"
+    params = {"namespace": namespace, "horizontalpodautoscaler": hpa}
+    return Query(name, f"{metric}{{{selector}}}", params, "replicas")
+
+
+def hpa_current_replicas(namespace: str, name: str) -> Query:
+    """Query an HPA's current replicas."""
+    return _of_hpa("hpa_current_replicas", "kube_horizontalpodautoscaler_status_current_replicas", namespace, name)
+
+
+def hpa_desired_replicas(namespace: str, name: str) -> Query:
+    """Query an HPA's desired replicas."""
+    return _of_hpa("hpa_desired_replicas", "kube_horizontalpodautoscaler_status_desired_replicas", namespace, name)
+
+
+def hpa_max_replicas(namespace: str, name: str) -> Query:
+    """Query an HPA's maximum replicas."""
+    return _of_hpa("hpa_max_replicas", "kube_horizontalpodautoscaler_spec_max_replicas", namespace, name)
+
+
+def _of_claim(name: str, template: str, namespace: str, claim: str | None, unit: str) -> Query:
+    selector, params = equals("namespace", namespace), {"namespace": namespace}
+    if claim is not None:
+        selector += f",{equals('persistentvolumeclaim', claim)}"
+        params["persistentvolumeclaim"] = claim
+    return Query(name, template.replace("%s", selector), params, unit)
+
+
+def volume_used_ratio(namespace: str, claim: str | None = None) -> Query:
+    """Query the used fraction of persistent volumes."""
+    return _of_claim(
+        "volume_used_ratio",
+        "kubelet_volume_stats_used_bytes{%s} / kubelet_volume_stats_capacity_bytes{%s}",
+        namespace,
+        claim,
+        "ratio",
+    )
+
+
+def node_conditions(node: str) -> Query:
+    """Query a node's true conditions."""
+    return Query(
+        "node_conditions",
+        f'kube_node_status_condition{{{equals("node", node)},status="true"}} == 1',
+        {"node": node},
+        "bool",
+    )

@@ -1,0 +1,92 @@
+"""Deprecated terminal views. They render the current layout."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+from rich.console import Group, RenderableType
+from rich.text import Text
+
+from incident_agents.diagnosis.report.cited_series import Driving, Order
+from incident_agents.diagnosis.report.report import Report
+from incident_commander.api.incident import Attempt, Certificate, Consensus, Incident, IncidentStatus
+from incident_commander.api.meta import ObjectMeta
+from incident_commander.api.plan import Step
+from incident_commander.api.statement import Forecast, Hypothesis
+from incident_commander.cli.diagnose.terminal import page, whole
+from incident_commander.cli.render.details import _evidence, _votes
+from incident_commander.cli.render.plan import _writes
+from incident_commander.cli.render.text import styled
+from incident_commander.evidence.series.plotting import plot
+from incident_commander.history.words.plans import undo_rows
+from incident_commander.history.words.text import moment, when
+
+
+@dataclass(frozen=True, slots=True)
+class Amount:
+    """The level of detail of a report. Only ``wide`` still has an effect."""
+
+    cited: int
+    timeline: int
+    wide: bool = False
+
+
+def title(one: Driving) -> str:
+    """Return the caption of a series."""
+    return f"{one.name} of {one.subject}: {one.words}" if one.subject else f"{one.name}: {one.words}"
+
+
+def drawn(one: Driving, width: int) -> tuple[str, ...]:
+    """Plot a series as lines of text."""
+    return plot(one.points, unit=one.unit, at=one.at, width=width)
+
+
+def told(order: Order, day: datetime) -> Iterator[str]:
+    """Yield one line for each group of series, in the order in which they changed."""
+    for at, group in zip(order.began, order.groups, strict=True):
+        yield f"{when(at, day)} {', '.join(group)}"
+
+
+def forecast_view(forecast: Forecast) -> RenderableType:
+    """Render a forecast."""
+    if forecast.abstained:
+        return Text.assemble(("Forecast: ", "bold"), styled(f"none. {forecast.message}"))
+    return Text.assemble(("Forecast: ", "bold"), styled(forecast.message or f"{forecast.series}: {forecast.current}"))
+
+
+def certificate_line(certificate: Certificate) -> Text:
+    """Render a certificate on one line."""
+    return Text.assemble(
+        ("Certificate ", "bold"),
+        styled(certificate.plan_digest[:19] + "…"),
+        f"  {len(certificate.envelopes)} signed approvals, valid until {moment(certificate.expires_at)}",
+    )
+
+
+def report_view(report: Report, amount: Amount | None = None) -> RenderableType:
+    """Render a diagnosis report."""
+    return whole(report) if amount is not None and amount.wide else page(report)
+
+
+def evidence_view(hypotheses: Sequence[Hypothesis], gaps: Sequence[str]) -> RenderableType:
+    """Render hypotheses and the evidence that could not be read."""
+    status = IncidentStatus(hypotheses=list(hypotheses), gaps=list(gaps))
+    return Group(*_evidence(Incident(metadata=ObjectMeta(name="evidence"), status=status)))
+
+
+def votes_view(consensus: Consensus) -> RenderableType:
+    """Render the voting rounds."""
+    return Group(*_votes(consensus))
+
+
+def step_diff(number: int, step: Step) -> RenderableType:
+    """Render the changes of one step."""
+    undo = "can be undone" if step.undo.possible else f"cannot be undone: {step.undo.reason}"
+    return Group(styled(f"{number}. {step.action} {step.target}  {undo}"), styled(step.summary), *_writes(step))
+
+
+def undo_diff(attempt: Attempt) -> RenderableType:
+    """Render the changes that undo an attempt."""
+    return Group(*(styled(f"{label} {text}") for label, text in undo_rows(attempt)))
