@@ -13,6 +13,8 @@ class Reason(enum.StrEnum):
 
     RECEIVED = "AlertReceived"
     EFFECT = "EffectOfAnother"
+    AWAITING_SHARED_FIX = "AwaitingSharedFix"
+    SHARED_FIX = "FixedByOtherIncident"
     QUEUED = "WaitsForItsTurn"
     DIAGNOSED = "CauseFound"
     CAUSE_UNKNOWN = "CauseUnknown"

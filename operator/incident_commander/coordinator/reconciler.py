@@ -19,6 +19,7 @@ from incident_commander.coordinator.decide import calls_people, decide
 from incident_commander.coordinator.diagnosis_queue import Turns
 from incident_commander.coordinator.gather import Outside, gather_view, look_again
 from incident_commander.coordinator.phases.vote import votes_of
+from incident_commander.coordinator.shared_fixes import apply_shared_fix
 from incident_commander.coordinator.status_patch import status_patch
 from incident_commander.coordinator.transition import Announcement, Transition
 from incident_commander.coordinator.transition_metrics import count
@@ -102,6 +103,7 @@ class Coordinator:
         if calls_people(incident, transition):
             view = await look_again(self._outside, view)
             transition = decide(view)
+        transition = await apply_shared_fix(self._outside, view, transition)
         archived = LABEL_ARCHIVED in incident.metadata.labels
         if archived and not transition.status.phase.terminal and await self._brought_back(incident):
             return 0.0

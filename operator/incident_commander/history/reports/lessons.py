@@ -12,7 +12,7 @@ from incident_commander.api.reasons import Reason
 from incident_commander.evidence import fields
 from incident_commander.history.reports.document import Line
 from incident_commander.history.reports.surroundings import Surroundings
-from incident_commander.history.reports.verdicts import involves_human, lasted, measured
+from incident_commander.history.reports.verdicts import has_shared_fix, involves_human, lasted, measured
 from incident_commander.history.words.differences import changes
 from incident_commander.history.words.plans import in_words, restarts
 from incident_commander.history.words.text import span
@@ -83,7 +83,12 @@ def _of_step(step: StepRecord) -> Line | None:
 def _of_alerts(incident: Incident) -> Iterator[Line]:
     """Alerts that called people for nothing."""
     status = incident.status
-    if status.outcome is not Outcome.SELF_HEALED or not incident.spec.alerts or involves_human(incident):
+    if (
+        status.outcome is not Outcome.SELF_HEALED
+        or has_shared_fix(incident)
+        or not incident.spec.alerts
+        or involves_human(incident)
+    ):
         return
     names = ", ".join(dict.fromkeys(alert.name for alert in incident.spec.alerts))
     time = lasted(incident)

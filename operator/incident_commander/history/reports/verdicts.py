@@ -47,6 +47,8 @@ def verdict(incident: Incident) -> tuple[str, Tone]:
     if outcome is None:
         waits = incident.status.phase is Phase.AWAITING_APPROVAL
         return f"Not over yet{': a plan waits for approval' if waits else ''}", Tone.PLAIN
+    if has_shared_fix(incident):
+        return "Recovered after another Incident's fix", Tone.GOOD
     if outcome is Outcome.ESCALATED and standing(incident) is not None:
         return "Contained, not solved: the rest is for people", Tone.BAD
     if outcome is Outcome.ROLLED_BACK and (undo := taken_back(incident)) is not None:
@@ -85,6 +87,11 @@ def involves_human(incident: Incident) -> bool:
         for entry in incident.status.timeline
     )
     return asked or is_manual(incident) or bool(people(incident))
+
+
+def has_shared_fix(incident: Incident) -> bool:
+    """Return True if the Incident closed after another Incident fixed its cause."""
+    return any(condition.reason == Reason.SHARED_FIX for condition in incident.status.conditions)
 
 
 def taken_back(incident: Incident) -> UndoRequest | None:

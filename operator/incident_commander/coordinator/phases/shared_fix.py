@@ -1,0 +1,158 @@
+"""Incidents with one root cause share one fix: the later ones wait for it instead of acting or escalating."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable
+from dataclasses import dataclass, replace
+from datetime import datetime, timedelta
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType, find_condition
+from incident_commander.api.incident import (
+    MOST_ROUNDS,
+    CheckResult,
+    Incident,
+    IncidentStatus,
+    Outcome,
+    Phase,
+    StepOutcome,
+)
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import ActionName, Verb
+from incident_commander.api.reasons import Reason
+from incident_commander.coordinator.phases.execution import nothing_written
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.coordinator.view import View
+from incident_commander.verification.observation import WORKLOAD_HEALTHY
+
+_MAX_UNHEALTHY_WAIT = timedelta(minutes=8)
+"""Counted from the fix: the kubelet's sync (1 min), its longest restart backoff (5 min), and 2 min without a crash."""
+_MAX_WAIT = timedelta(minutes=15)
+"""Counted from the fix, for a healthy workload whose alert has not resolved yet."""
+_POLL_SECONDS = 15.0
+_UNSPECIFIC_CAUSES = frozenset({Cause.CRASH_LOOP, Cause.CRASH_AFTER_ROLLOUT, Cause.CONFIGURATION_CHANGED})
+"""Diagnoses of a workload that still fails although its cause has just been removed."""
+_NO_USABLE_PLAN = frozenset(
+    {
+        Reason.ESCALATION_PLANNED,
+        Reason.GUARD_REFUSED,
+        Reason.HELD_UP,
+        Reason.NO_OP,
+        Reason.NO_PLAN,
+        Reason.PLAN_STALE,
+        Reason.PROPOSAL_TIMED_OUT,
+        Reason.QUORUM_NOT_REACHED,
+        Reason.QUORUM_REJECTED,
+    }
+)
+_DIAGNOSIS_FIELDS = ("assessment", "hypotheses", "gaps", "forecast", "cause", "confidence")
+
+
+@dataclass(frozen=True, slots=True)
+class SharedFix:
+    """Another Incident's write to an object that this Incident's target depends on."""
+
+    incident_key: str
+    object: TargetRef
+    started_at: datetime
+    applied: bool
+
+    def __str__(self) -> str:
+        return f"the fix of {self.object.short} by Incident {self.incident_key}"
+
+
+def may_share_fix(incident: Incident, transition: Transition) -> bool:
+    """Return True if a shared fix would alter the transition, so that it is worth searching for one."""
+    before, after = incident.status, transition.status
+    if before.phase is after.phase or before.timeline == after.timeline:
+        return False
+    if not nothing_written(incident) or incident.spec.claim is not None:
+        return False
+    if after.phase is Phase.VOTING and after.plan is not None:
+        # A restart does not compete with the fix: it makes the pods load it.
+        return any(step.action is not ActionName.RESTART_ROLLOUT for step in after.plan.steps)
+    reason = _resolved_reason(after)
+    return reason == Reason.SELF_HEALED or (after.phase is Phase.ESCALATED and reason in _NO_USABLE_PLAN)
+
+
+def find_shared_fix(
+    incident: Incident, cause: str, dependencies: Collection[str], others: Iterable[Incident]
+) -> SharedFix | None:
+    """Return the latest fix, in progress or verified, of one of ``dependencies`` (``Kind/namespace/name``).
+
+    A fix that was verified before this Incident's first alert belongs to an earlier outage.
+    """
+    began = min((alert.starts_at for alert in incident.spec.alerts), default=incident.status.started_at)
+    fixes: list[SharedFix] = []
+    for other in others:
+        status = other.status
+        if other.key == incident.key or status.plan is None or not status.execution.attempts:
+            continue
+        overlaps = began is not None and status.finished_at is not None and began <= status.finished_at
+        active = status.phase in (Phase.EXECUTING, Phase.VERIFYING) or (status.phase is Phase.RESOLVED and overlaps)
+        if active and (cause == status.plan.cause or cause in _UNSPECIFIC_CAUSES):
+            attempt = status.execution.attempts[-1]
+            fixes += [
+                SharedFix(other.key, step.target, attempt.started_at, step.outcome is StepOutcome.APPLIED)
+                for step in attempt.steps
+                if step.verb is not Verb.NONE
+                and step.outcome in (StepOutcome.INTENDED, StepOutcome.APPLIED)
+                and str(step.target) in dependencies
+            ]
+    return max(fixes, key=lambda fix: fix.started_at, default=None)
+
+
+def share_fix(view: View, transition: Transition, fix: SharedFix) -> Transition:
+    """Adjust a transition for which ``may_share_fix`` holds: wait for the fix, or name it in the outcome."""
+    if transition.status.outcome is Outcome.SELF_HEALED:
+        return _close(view, fix) if fix.applied else transition
+    if _can_wait(view, fix):
+        return _wait(view, transition, fix)
+    if transition.status.phase is Phase.ESCALATED:
+        return transition.beginning(f"The alert has not resolved since {fix}.")
+    return transition
+
+
+def _can_wait(view: View, fix: SharedFix) -> bool:
+    checks = view.observation.checks if view.observation is not None else ()
+    healthy = any(check.name == WORKLOAD_HEALTHY and check.result is CheckResult.PASS for check in checks)
+    # Waiting returns to Planning, which may open another round.
+    max_rounds = min(view.policy.spec.consensus.max_rounds, MOST_ROUNDS) if view.policy else MOST_ROUNDS
+    in_time = view.now - fix.started_at < (_MAX_WAIT if healthy else _MAX_UNHEALTHY_WAIT)
+    return in_time and view.incident.status.consensus.round < max_rounds
+
+
+def _wait(view: View, replaced: Transition, fix: SharedFix) -> Transition:
+    """Stay in Planning, keeping the diagnosis and the votes that the replaced transition would have recorded."""
+    before, after = view.incident.status, replaced.status
+    draft = Draft(view.incident, view.now)
+    message = f"waiting for {fix} to take effect"[:1024]
+    if before.message != message:
+        diagnosed = find_condition(after.conditions, ConditionType.DIAGNOSED)
+        if before.phase is Phase.DIAGNOSING and diagnosed is not None:
+            draft.set(**{name: getattr(after, name) for name in _DIAGNOSIS_FIELDS})
+            draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, diagnosed.message)
+            draft.tell(Reason.DIAGNOSED, diagnosed.message)
+        if after.phase is Phase.ESCALATED:
+            draft.set(consensus=after.consensus, votes=after.votes)
+        draft.set(
+            phase=Phase.PLANNING,
+            planning_serial=before.planning_serial + 1,
+            deadline=view.after(view.settings.planning_seconds),
+            message=message,
+        )
+        draft.condition(ConditionType.PLANNED, False, Reason.AWAITING_SHARED_FIX, message)
+        draft.tell(Reason.AWAITING_SHARED_FIX, message)
+    waiting = draft.done()
+    return replace(replaced, status=waiting.status, announcements=waiting.announcements, requeue_seconds=_POLL_SECONDS)
+
+
+def _close(view: View, fix: SharedFix) -> Transition:
+    message = f"the alert is resolved and the workload is healthy after {fix}; this Incident changed nothing"
+    draft = Draft(view.incident, view.now)
+    return draft.end(Phase.CLOSED, Outcome.SELF_HEALED, Reason.SHARED_FIX, message, resolved=True).done()
+
+
+def _resolved_reason(status: IncidentStatus) -> str:
+    condition = find_condition(status.conditions, ConditionType.RESOLVED)
+    return condition.reason if condition is not None else ""

@@ -1,0 +1,59 @@
+"""Reads for ``phases.shared_fix``: the target's dependencies and the other Incidents of its namespace."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from pydantic import ValidationError
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident, IncidentStatus
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.names import NOT_ARCHIVED
+from incident_commander.coordinator.gather import Outside, look_again
+from incident_commander.coordinator.phases.shared_fix import find_shared_fix, may_share_fix, share_fix
+from incident_commander.coordinator.transition import Transition
+from incident_commander.coordinator.view import View
+from incident_commander.errors import ClusterError
+from incident_commander.evidence import fields
+from incident_commander.evidence.mounts import read_by
+from incident_commander.ports import Cluster
+from incident_commander.ports.cluster import pages
+
+
+async def apply_shared_fix(outside: Outside, view: View, transition: Transition) -> Transition:
+    """Return the transition, adjusted if another Incident is fixing the same cause. A failed read delays no page."""
+    incident, target = view.incident, view.incident.spec.target_ref
+    if target is None or not target.namespace or not may_share_fix(incident, transition):
+        return transition
+    try:
+        dependencies = await _read_dependencies(outside.cluster, target, transition.status)
+        others = await _read_acting_incidents(outside.cluster, target.namespace) if dependencies else []
+    except ClusterError:
+        return transition
+    fix = find_shared_fix(incident, transition.status.cause, dependencies, others)
+    if fix is None:
+        return transition
+    return share_fix(view if view.last_look else await look_again(outside, view), transition, fix)
+
+
+async def _read_dependencies(cluster: Cluster, target: TargetRef, status: IncidentStatus) -> set[str]:
+    """Return the target's configuration, the diagnosed object and the plan's objects, without the target itself."""
+    references = {str(hypothesis.object) for hypothesis in status.hypotheses[:1] if hypothesis.object}
+    references |= {str(step.target) for step in (status.plan.steps if status.plan else ())}
+    if (kind := kinds.kind_of(target.api_version, target.kind)) is not None:
+        spec = fields.mapping(await cluster.get(kind, target.namespace, target.name), "spec")
+        spec = fields.mapping(spec, "jobTemplate", "spec") or spec
+        pod_spec = fields.mapping(spec, "template", "spec") or spec
+        references |= {f"{source.kind}/{target.namespace}/{name}" for source, name in read_by(pod_spec)}
+    return references - {str(target)}
+
+
+async def _read_acting_incidents(cluster: Cluster, namespace: str) -> list[Incident]:
+    incidents = []
+    async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
+        for obj in page:
+            if fields.items(obj, "status", "execution", "attempts"):
+                with suppress(ValidationError):
+                    incidents.append(Incident.model_validate(obj))
+    return incidents

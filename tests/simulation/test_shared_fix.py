@@ -1,0 +1,72 @@
+"""Two workloads fail on one invalid ConfigMap: one Incident fixes it, and the other waits for that fix."""
+
+from collections.abc import Callable
+from typing import Any
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident, Outcome, Phase
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_rehearsal.behaviour import Behaviour, Exit
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.world import World
+
+CRASH = Behaviour(exit_after=1.0, exit=Exit(1, ("ValueError: invalid value for WORKERS: 'four'",)))
+
+
+def parse_workers(context: Any) -> Behaviour:
+    return Behaviour() if context.env["WORKERS"].isdigit() else CRASH
+
+
+async def break_shared_config(
+    seed: int, delay: int, second_program: Callable[[Any], Behaviour] = parse_workers
+) -> tuple[Incident, Incident]:
+    """Return the Incident that reverted the ConfigMap and the other one."""
+    world = World(seed)
+    system = RehearsedSystem(world, policies=[policy(Mode.AUTO)])
+    world.add_namespace("shop", managed=True)
+    world.add_node("node-1", cpu="32", memory="64Gi")
+    world.set_config("shop", "shared", {"WORKERS": "4"})
+    for name, program in (("web", parse_workers), ("api", second_program)):
+        Service(world, "shop", name, program, ("1.0",), 2, config="shared").deploy()
+    await system.engine.run(seconds=900)
+    world.set_config("shop", "shared", {"WORKERS": "four"})
+    for name in ("web", "api"):
+        for pod in list(world.api.store.scan(kinds.POD, "shop")):
+            if pod["metadata"]["labels"]["app"] == name:
+                world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
+        await system.engine.run(seconds=delay)
+    await system.engine.run(seconds=1000)
+    fixer, other = sorted(system.incidents(), key=lambda incident: Reason.APPLIED not in reasons(incident))
+    assert Reason.APPLIED in reasons(fixer)
+    assert Reason.APPLIED not in reasons(other)
+    return fixer, other
+
+
+def reasons(incident: Incident) -> list[str]:
+    return [entry.reason for entry in incident.status.timeline]
+
+
+@pytest.mark.parametrize(("seed", "delay"), [(1, 0), (2, 0), (3, 0), (4, 20), (5, 45)])
+async def test_the_second_incident_recovers_without_escalating(seed: int, delay: int) -> None:
+    fixer, other = await break_shared_config(seed, delay)
+    assert fixer.status.outcome is Outcome.REMEDIATED
+    assert all(entry.phase is not Phase.ESCALATED for entry in other.status.timeline), reasons(other)
+    assert reasons(other)[-1] == Reason.SHARED_FIX, reasons(other)
+    assert fixer.key in other.status.message
+
+
+async def test_a_workload_that_the_fix_does_not_help_escalates() -> None:
+    seen: set[str] = set()
+
+    def never_recovers(context: Any) -> Behaviour:
+        seen.add(context.env["WORKERS"])
+        return CRASH if "four" in seen else Behaviour()
+
+    fixer, other = await break_shared_config(1, 45, never_recovers)
+    assert reasons(other).count(Reason.AWAITING_SHARED_FIX) == 1
+    assert other.status.phase is Phase.ESCALATED
+    assert fixer.key in other.status.message
