@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from incident_commander.api.incident import IncidentStatus
+from incident_commander.evidence.redaction.outbound import redact
 
 
 def status_patch(before: IncidentStatus, after: IncidentStatus) -> dict[str, Any] | None:
@@ -18,7 +19,9 @@ def status_patch(before: IncidentStatus, after: IncidentStatus) -> dict[str, Any
         if key not in new:
             patch[key] = None
         elif old.get(key) != new[key]:
-            patch[key] = _replace(old.get(key), new[key])
+            value = redact({key: new[key]})[key]
+            if old.get(key) != value:
+                patch[key] = _replace(old.get(key), value)
     return patch or None
 
 

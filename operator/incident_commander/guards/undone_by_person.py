@@ -4,18 +4,23 @@ from __future__ import annotations
 
 import hashlib
 from collections.abc import Iterable, Mapping
+from contextlib import suppress
 from datetime import datetime, timedelta
 from typing import Any
 
 from incident_commander.actions.authorship import last_writer
+from incident_commander.actions.fields import field_value
+from incident_commander.actions.withholding import has_withheld_values
 from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
-from incident_commander.api.plan import ActionName, Verb
+from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
+from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
 from incident_commander.guards.past_attempts import last_moment, others
 from incident_commander.guards.permission import allowed_since, allowing, covers, same_object
+from incident_commander.ports import Object
 
 REASON = "UndoneByPerson"
 REMEMBERED = timedelta(days=30)
@@ -76,12 +81,20 @@ def describe_external_revert(attempt: Attempt) -> str:
     return step.message
 
 
+def _with_literal_pre_image(step: Step, target: Object) -> Object:
+    """Return the step as earlier releases recorded it, so that their attempts still match."""
+    with suppress(Refusal):
+        if step.verb is Verb.PATCH and has_withheld_values(step):
+            step = step.model_copy(update={"pre_image": [field_value(target, field.path) for field in step.pre_image]})
+    return step.to_json()
+
+
 def _taken_back(given: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
     """What a person did about that attempt, and when."""
     at = last_moment(past.attempt)
     if past.undone_by:
         return f"{past.undone_by} took back what Incident {past.incident} had done, at {at:%Y-%m-%d %H:%M} UTC", at
-    current = set(digests([given.step.to_json()]))
+    current = set(digests([given.step.to_json(), _with_literal_pre_image(given.step, given.target)]))
     again = set(past.before) & current
     if past.attempt.outcome is not StepOutcome.APPLIED or not again:
         return None

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
 
+from incident_commander.actions import withheld
 from incident_commander.actions.action import Situation
 from incident_commander.actions.edits import has_previous_version
 from incident_commander.actions.fields import decode, read
@@ -94,6 +95,7 @@ def _changed_fields(step: Step) -> set[str]:
 def _list_changes(step: Step, target: Object) -> Iterator[ValueChange]:
     for operation in step.operations:
         key, old, new = operation.path.rpartition("/")[2], decode(operation.value), read(target, operation.path)
+        old = withheld.resolve(old, new)  # The step refers to the unchanged lines and variables by digest.
         if step.target.kind == "ConfigMap":
             yield ValueChange(key, old if isinstance(old, str) else "", new if isinstance(new, str) else "")
         else:
