@@ -1494,6 +1494,11 @@ spec:
                                     metadata.generation right after the write: tells our own change from a later one.
                                   type: integer
                                   format: int64
+                                helmRelease:
+                                  description: >-
+                                    The Helm release whose values this step overrides. Its next upgrade may undo the step.
+                                  type: string
+                                  maxLength: 256
                           fingerprints:
                             description: >-
                               Alert fingerprints at the time: the loop detector's key together with the runbook.

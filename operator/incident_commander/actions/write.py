@@ -33,7 +33,7 @@ from incident_commander.ports import Object
 
 CARRIED_OUT_WITHIN = timedelta(minutes=10)
 """After an intent; then the coordinator gives the attempt up (``CoordinatorSettings.execution_seconds``)."""
-_RESTORING_ACTIONS = (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE)
+RESTORING_ACTIONS = (ActionName.ROLLBACK_ROLLOUT, ActionName.REVERT_CHANGE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +80,7 @@ def to_do(step: Step, current: Object) -> Write:
     Raises ``Refusal``: ``TargetReplaced``, ``PreImageChanged``. Raises ``ValueError`` for a step that writes nothing.
     """
     if step.verb is Verb.PATCH:
-        return _patch_request(step, current, json_patch(step, current), restores=step.action in _RESTORING_ACTIONS)
+        return _patch_request(step, current, json_patch(step, current), restores=step.action in RESTORING_ACTIONS)
     require_target(step, current)
     if step.verb is Verb.CREATE:
         return Write(Verb.CREATE, shows(step), _object(step.operations))

@@ -397,6 +397,8 @@ class StepRecord(Model):
     """resourceVersion that was the precondition of the write."""
     result_generation: Generation | None = None
     """``metadata.generation`` right after the write: tells our own change from a later one."""
+    helm_release: ShortText | None = None
+    """The Helm release whose values this step overrides. Its next upgrade may undo the step."""
 
 
 def attempt_id(round_: int, plan_digest: str) -> str:

@@ -7,6 +7,7 @@ from collections.abc import Awaitable, Callable
 from datetime import timedelta
 from typing import TypeVar
 
+from incident_commander.actions.helm_drift import find_outdated_release
 from incident_commander.api.incident import Attempt, Incident
 from incident_commander.api.plan import ActionName, Plan, Step
 from incident_commander.executor import gather, record
@@ -73,6 +74,9 @@ class Clearance:
             plan, readings = found
             cleared = [self._judge(reading, incident, plan) for reading in readings]
             attempt = record.new_attempt(incident, plan, self._clock.now())
+            for index, checked in enumerate(cleared):
+                release = find_outdated_release(checked.step, checked.target)
+                attempt = record.with_step(attempt, index, helm_release=release)
             self._ledger.reserve(incident, attempt)
             return plan, attempt, cleared
 

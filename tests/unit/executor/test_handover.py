@@ -57,6 +57,7 @@ async def test_ownership_is_restored_despite_a_crash(request_number: int, after:
     await carry_out(stage)
     assert (fault.raised, (await stage.attempt()).outcome) == (1, StepOutcome.APPLIED)
     assert (await memory(stage), ownership(stage), stage.workload_writes()) == ("128Mi", before, 1)
+    assert (await stage.attempt()).steps[0].helm_release == "shop"
 
     fault = stage.world.faults.crash(EXECUTOR, at_write=request_number, after=after)
     await stage.status(phase=Phase.ROLLING_BACK.value)

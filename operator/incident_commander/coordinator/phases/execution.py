@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from datetime import timedelta
 
+from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import (
     AlertStatus,
@@ -135,9 +136,14 @@ def passed(view: View, draft: Draft, message: str) -> Transition:
     """The change helped, as far as it was meant to."""
     plan = view.incident.status.plan
     escalations = [s for s in plan.steps if s.action is ActionName.ESCALATE] if plan else []
+    drift = describe_outdated_releases(view.incident)
     if escalations:
         contained = f"contained, not mended: {escalations[0].summary}"
+        if drift:
+            contained = f"{contained.rstrip('.')}. {drift}"
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.ESCALATED, contained, resolved=False).done()
+    if drift:
+        message = f"{message}. {drift.rstrip('.')}"
     back = next((s.target for s in plan.steps if s.action is ActionName.ROLLBACK_ROLLOUT), None) if plan else None
     if plan is not None and back is not None:
         why = next((h.summary for h in view.incident.status.hypotheses if h.cause is plan.cause), plan.cause.value)

@@ -1,0 +1,16 @@
+"""A user undoes the rollback of a Helm release; the corrected `helm upgrade` then works without force."""
+
+from __future__ import annotations
+
+from e2e.harness.stage import Stage
+from e2e.scenarios.helm_upgrade.scenario import check_corrected_upgrade, roll_back_bad_release
+
+LETTER = "H"
+
+
+async def play(stage: Stage) -> None:
+    name = await roll_back_bad_release(stage)
+    await stage.cli("undo", name, "--yes", "--reason", "fixing forward", person=stage.people.approver)
+    await stage.outcome(name, "RolledBack")
+    await check_corrected_upgrade(stage)
+    await stage.calm()
