@@ -140,6 +140,7 @@ class RehearsedSystem:
             metrics=self.world.metrics(user),
             clock=self.world.clock,
             destinations=self.destinations.keys(),
+            audience=lambda incident: frozenset(one.metadata.name for one in self.rules.of(incident)),
             settled=lambda incident: settled(self.rules, incident, self.destinations, self.world.clock.now()),
             doubts=lambda: self.doubts,
         )

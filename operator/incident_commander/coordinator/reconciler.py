@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import OrderedDict
 from collections.abc import Callable, Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import structlog
@@ -13,10 +13,13 @@ from pydantic import ValidationError
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident, IncidentStatus, Phase
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIVED
+from incident_commander.api.role import Role
+from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator.archiving import Change, change
 from incident_commander.coordinator.cascades import Topologies
 from incident_commander.coordinator.decide import calls_people, decide
 from incident_commander.coordinator.diagnosis_queue import Turns
+from incident_commander.coordinator.failures import Audience, FailureIndex, is_waiting
 from incident_commander.coordinator.gather import Outside, gather_view, look_again
 from incident_commander.coordinator.phases.vote import votes_of
 from incident_commander.coordinator.shared_fixes import apply_shared_fix
@@ -64,7 +67,9 @@ class Coordinator:
         destinations: Collection[str] = (),
         settled: Callable[[Incident], Mapping[str, int]] = lambda incident: {},
         doubts: Callable[[], Sequence[str]] = list,
+        audience: Audience = lambda incident: frozenset(),
     ) -> None:
+        self._failures = FailureIndex(cluster, clock, audience)
         self._doubts = doubts
         """Which Runbooks failed before, against which causes."""
         self._destinations = destinations
@@ -188,7 +193,11 @@ class Coordinator:
             self.wake(*following)
         if incident.status.phase is Phase.PENDING and (waits := self._turns.take(incident, now)):
             return View(now=now, incident=incident, settings=self._outside.settings, waits_seconds=waits)
-        return await gather_view(self._outside, incident, self._earlier_votes(incident))
+        view = await gather_view(self._outside, incident, self._earlier_votes(incident))
+        hypotheses = incident.status.hypotheses if is_waiting(incident) else []
+        if incident.status.phase is Phase.DIAGNOSING and (diagnosis := view.said(Role.DIAGNOSIS, Diagnosis)):
+            hypotheses = diagnosis.hypotheses
+        return replace(view, correlation=await self._failures.correlate(incident, hypotheses))
 
     def _earlier_votes(self, incident: Incident) -> dict[str, tuple[str, ...]]:
         """Votes of the present round: recorded in status, and seen by this process before."""

@@ -15,6 +15,7 @@ from incident_commander.api.incident import Incident
 from incident_commander.api.policy import Mode, RemediationPolicy
 from incident_commander.api.role import Role
 from incident_commander.api.statement import MIN_CONFIDENCE, Proposal, Statement
+from incident_commander.coordinator.failures import Correlation
 from incident_commander.intake.cascade import Effect
 from incident_commander.planning.policy import mode_of
 from incident_commander.ports import Object
@@ -87,6 +88,8 @@ class View:
     """More than 0 while it is Pending and not its turn: when to ask again."""
     effect: Effect | None = None
     """What it is the effect of; read while it is Pending."""
+    correlation: Correlation | None = None
+    """Failures in all namespaces; read only while a shared cause is possible."""
     undo_seen: bool | None = None
     """Whether the target shows the pre-image again; None when it could not be read."""
     undo_waits: str = ""

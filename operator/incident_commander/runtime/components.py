@@ -61,6 +61,7 @@ def add_coordinator(process: Process) -> None:
         telemetry=process.telemetry,
         destinations=notifying.destinations,
         settled=notifying.settled,
+        audience=notifying.get_audience,
         doubts=experience.doubts,
     )
     process.telemetry.coordinates()

@@ -91,6 +91,13 @@ class Notifying:
         """Their names."""
         return tuple(self._deliveries)
 
+    def get_audience(self, incident: Incident) -> frozenset[str]:
+        """Return the names of the policies that route an Incident. Until they are read, each namespace has its own."""
+        rules = self._rules()
+        if rules is None:
+            return frozenset({f"namespace/{incident.metadata.namespace}"})
+        return frozenset(policy.metadata.name for policy in rules.of(incident))
+
     def settled(self, incident: Incident) -> dict[str, int]:
         """See ``schedule.settled``; nothing is while the policies are not known."""
         rules = self._rules()

@@ -8,7 +8,10 @@ from datetime import datetime
 from typing import Any
 
 from incident_commander.adapters.telemetry.gauges import IncidentGauges, Standing
+from incident_commander.api.conditions import ConditionType
 from incident_commander.api.incident import Phase
+from incident_commander.api.reasons import Reason
+from incident_commander.evidence import fields
 from incident_commander.ports import Clock
 from incident_commander.runtime.workqueue import Key
 
@@ -20,6 +23,8 @@ class _Open:
     phase: str
     since: datetime
     storm: bool
+    grouped: bool
+    """Waits for a shared cause to end, without a deadline, so it is neither stuck nor in progress."""
 
 
 class OpenIncidents:
@@ -47,7 +52,8 @@ class OpenIncidents:
             return
         known = self._open.get(key) or self._before.pop(key, None)
         since = known.since if known is not None and known.phase == phase else self._clock.now()
-        self._open[key] = _Open(phase, since, bool((body.get("spec") or {}).get("storm")))
+        grouped = fields.condition(dict(body), ConditionType.PLANNED).get("reason") == Reason.SHARED_CAUSE_GROUPED
+        self._open[key] = _Open(phase, since, bool((body.get("spec") or {}).get("storm")), grouped)
 
     def look_again(self) -> None:
         """A list that began a while ago has shown everything."""
@@ -55,7 +61,7 @@ class OpenIncidents:
 
     def under_way(self) -> bool:
         """Whether one of them waits for the operator, and neither for people nor for time to pass."""
-        return any(found.phase in _UNDER_WAY for found in self._open.values())
+        return any(found.phase in _UNDER_WAY and not found.grouped for found in self._open.values())
 
     def show(self) -> None:
         """Set the gauges."""
@@ -63,6 +69,6 @@ class OpenIncidents:
         phases: dict[str, Standing] = {}
         for found in self._open.values():
             known = phases.get(found.phase, Standing())
-            age = max(known.longest_seconds, (now - found.since).total_seconds())
+            age = max(known.longest_seconds, 0.0 if found.grouped else (now - found.since).total_seconds())
             phases[found.phase] = Standing(known.count + 1, age)
         self._gauges.show(phases, sum(found.storm for found in self._open.values()))

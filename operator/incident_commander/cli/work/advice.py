@@ -9,6 +9,7 @@ from incident_commander.api.incident import Incident, Outcome, Phase
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import LABEL_MANAGED
 from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
 from incident_commander.cli.render.text import clock
 from incident_commander.cli.work.failure import CommandError
 from incident_commander.cli.work.session import Desk
@@ -46,6 +47,8 @@ def advice(incident: Incident, program: str, now: datetime) -> str:
     undo = f"; `{program} undo {name}` takes the change back" if _can_be_undone(incident) else ""
     if status.phase is Phase.VERIFYING:
         return f"nothing has to be done while it is measured{_until(incident, now)}{undo}{' now' if undo else ''}"
+    if status.phase is Phase.PLANNING and any(c.reason == Reason.SHARED_CAUSE_GROUPED for c in status.conditions):
+        return "check the shared dependency; this Incident closes when the workload recovers"
     if not status.phase.terminal:
         acts = status.mode != Mode.OBSERVE and status.phase is not Phase.ROLLING_BACK
         stop = f"; `{program} claim {name}` keeps the operator from changing anything" if acts else ""

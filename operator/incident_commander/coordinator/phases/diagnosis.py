@@ -16,8 +16,10 @@ from incident_commander.api.statement import Assessment, Diagnosis, Forecast, Pr
 from incident_commander.consensus.suspicion import outside_catalogue
 from incident_commander.coordinator.cascades import stop_waiting, wait_for_root
 from incident_commander.coordinator.diagnosis_queue import wait_for_turn
+from incident_commander.coordinator.failures import is_waiting
 from incident_commander.coordinator.phases.again import as_before
 from incident_commander.coordinator.phases.claim import look_on
+from incident_commander.coordinator.phases.common_cause import continue_correlation, start_correlation
 from incident_commander.coordinator.phases.hold import hold_back
 from incident_commander.coordinator.phases.outcome import acceptable, escalate, escalate_as_planned
 from incident_commander.coordinator.phases.vote import open_round
@@ -99,7 +101,7 @@ def diagnose(view: View) -> Transition:
     if best is None or not known:
         message = best.summary if best else "no hypothesis"
         draft.condition(ConditionType.DIAGNOSED, None, Reason.CAUSE_UNKNOWN, message)
-        return escalate(draft, Reason.CAUSE_UNKNOWN, f"the cause is not known well enough to act: {message}")
+        return start_correlation(view, draft) or _escalate_unknown(draft, message)
     if blind:
         message = (
             f"nobody measured what alert {alerts[0].name} is about: its query failed or found no data, so look at the "
@@ -110,7 +112,24 @@ def diagnose(view: View) -> Transition:
     message = f"{best.cause} ({best.confidence}%): {best.summary}"
     draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, message)
     draft.tell(Reason.DIAGNOSED, message)
-    return _plan(view, draft, proposal)
+    return start_correlation(view, draft) or _plan(view, draft, proposal)
+
+
+def _escalate_unknown(draft: Draft, summary: str) -> Transition:
+    return escalate(draft, Reason.CAUSE_UNKNOWN, f"the cause is not known well enough to act: {summary}")
+
+
+def _resume_planning(view: View) -> Transition:
+    """Request a fresh plan after correlation found no shared cause."""
+    status, draft = view.incident.status, Draft(view.incident, view.now)
+    message = "no shared cause was found"
+    draft.condition(ConditionType.PLANNED, False, Reason.NO_SHARED_CAUSE, message)
+    diagnosed = find_condition(status.conditions, ConditionType.DIAGNOSED)
+    if diagnosed is not None and diagnosed.reason == Reason.CAUSE_UNKNOWN:
+        return _escalate_unknown(draft, diagnosed.message)
+    seconds = view.settings.planning_seconds
+    draft.set(planning_serial=status.planning_serial + 1, deadline=view.after(seconds), message=message)
+    return draft.done(float(seconds))
 
 
 def _planning_seconds(view: View) -> float:
@@ -135,6 +154,8 @@ def _waited_longer(view: View) -> bool:
 
 def plan_again(view: View) -> Transition:
     """Planning: the next plan after one that was rejected, stale, refused or undone."""
+    if is_waiting(view.incident):
+        return continue_correlation(view) or _resume_planning(view)
     proposal = view.proposal
     draft = Draft(view.incident, view.now)
     if proposal is None and not view.overdue:

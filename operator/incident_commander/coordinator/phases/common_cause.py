@@ -1,0 +1,120 @@
+"""Suspend planning when unrelated workloads begin to fail together, and escalate once per audience. Pure.
+
+Messages contain the Incident's own data and a count, never a name or log line from another Incident.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Sequence
+from datetime import datetime, timedelta
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.conditions import ConditionType
+from incident_commander.api.incident import Phase
+from incident_commander.api.policy import UserEdits
+from incident_commander.api.reasons import Reason
+from incident_commander.api.statement import MIN_CONFIDENCE, Severity
+from incident_commander.coordinator.failures import Correlation, Failure, get_planning_reason
+from incident_commander.coordinator.phases.outcome import escalate
+from incident_commander.coordinator.transition import Draft, Transition
+from incident_commander.coordinator.view import View
+from incident_commander.planning.onset import is_edit_revert, is_revert
+
+MAX_ONSET_DIFFERENCE = timedelta(seconds=90)
+MIN_PEERS = 2
+CORRELATION_SECONDS = 60
+"""How long an Incident waits for the other alerts of the same outage."""
+RECOVERY_GRACE = timedelta(minutes=10)
+"""How long a workload may lag behind the escalated one in recovering: twice the longest restart backoff."""
+_CORRELATION_POLL_SECONDS, _GROUP_POLL_SECONDS = 6.0, 30.0
+_SEVERITIES = (Severity.INFO, Severity.WARNING, Severity.CRITICAL)
+
+
+def start_correlation(view: View, draft: Draft) -> Transition | None:
+    """Publish the diagnosis and wait for related Incidents. Return None if planning can proceed immediately."""
+    if view.correlation is None or _reverts_invalid_edit(view) or not _is_worth_waiting(view, view.correlation):
+        return None
+    message = "checking whether unrelated workloads began failing at the same time"
+    draft.set(phase=Phase.PLANNING, deadline=view.after(CORRELATION_SECONDS), message=message)
+    draft.condition(ConditionType.PLANNED, None, Reason.CORRELATING, message)
+    return draft.tell(Reason.CORRELATING, message, event=False).done(_CORRELATION_POLL_SECONDS)
+
+
+def continue_correlation(view: View) -> Transition | None:
+    """Keep waiting, join a group or escalate for it. Return None if the failure is the workload's own."""
+    correlation, draft = view.correlation, Draft(view.incident, view.now)
+    if correlation is None:
+        return None
+    own, peers = correlation.own, _find_peers(correlation)
+    grouped = get_planning_reason(view.incident) == Reason.SHARED_CAUSE_GROUPED
+    if not grouped:
+        if not view.overdue and _is_worth_waiting(view, correlation):
+            return draft.done(view.until_deadline(_CORRELATION_POLL_SECONDS))
+        if not is_shared(own, peers, reverts=_reverts(view)):
+            return None
+        draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
+    message = _describe(own, peers)
+    if not any(notifies_for(peer, own, view.now) for peer in peers):
+        if any(peer.escalated and peer.recovered_at is not None for peer in peers):
+            message = f"Still failing although another affected workload has recovered. {message}"
+        draft.condition(ConditionType.PLANNED, False, Reason.SHARED_CAUSE, message)
+        return escalate(draft, Reason.SHARED_CAUSE, message)
+    if not grouped:
+        message = f"{message} Another Incident notifies the same destinations."
+        draft.set(deadline=None, message=message)
+        draft.condition(ConditionType.PLANNED, None, Reason.SHARED_CAUSE_GROUPED, message)
+        draft.tell(Reason.SHARED_CAUSE_GROUPED, message, warning=True)
+    return draft.done(_GROUP_POLL_SECONDS)
+
+
+def is_shared(own: Failure, peers: Sequence[Failure], *, reverts: bool) -> bool:
+    """Return True if enough workloads failed at the same time. Less evidence is needed to stop a revert."""
+    alike = {peer.workload for peer in peers if peer.mode == own.mode}
+    if reverts:
+        return bool(alike) or len({peer.workload for peer in peers}) >= MIN_PEERS
+    return len(alike) >= MIN_PEERS
+
+
+def notifies_for(peer: Failure, own: Failure, now: datetime) -> bool:
+    """Return True if the peer's escalation reaches every destination that this failure's would.
+
+    Of the Incidents that wait, the first one escalates, so concurrent reconciles agree without a lock.
+    """
+    if not own.audience <= peer.audience or _SEVERITIES.index(peer.severity) < _SEVERITIES.index(own.severity):
+        return False
+    if peer.escalated:
+        return peer.recovered_at is None or now - peer.recovered_at < RECOVERY_GRACE
+    if peer.waiting_since is None or own.waiting_since is None:
+        return False
+    return (peer.waiting_since, peer.incident) < (own.waiting_since, own.incident)
+
+
+def _find_peers(correlation: Correlation) -> list[Failure]:
+    return [other for other in correlation.others if abs(other.began - correlation.own.began) <= MAX_ONSET_DIFFERENCE]
+
+
+def _is_worth_waiting(view: View, correlation: Correlation) -> bool:
+    return _reverts(view) or bool(correlation.undiagnosed or _find_peers(correlation))
+
+
+def _reverts(view: View) -> bool:
+    return view.proposal is not None and any(map(is_revert, view.proposal.plans[:1]))
+
+
+def _reverts_invalid_edit(view: View) -> bool:
+    """Unless the policy overrides user edits, only an invalid edit is reverted without approval."""
+    if view.proposal is None or (view.policy is not None and view.policy.spec.user_edits is UserEdits.OVERRIDE):
+        return False
+    return any(is_edit_revert(plan) and plan.approval_reason is None for plan in view.proposal.plans[:1])
+
+
+def _describe(own: Failure, peers: Sequence[Failure]) -> str:
+    common = Counter(host for peer in peers for host in sorted(peer.endpoints & own.endpoints))
+    suspect = common.most_common(1)[0][0][:253] if common else "a common dependency, DNS or the network"
+    count = max(1, len({peer.workload for peer in peers}))
+    return (
+        f"Suspected shared cause: {suspect}. This workload and at least {count} more were healthy and began failing "
+        f"together at about {own.began:%H:%M} UTC. No fix was applied, and a rollback is unlikely to help: check the "
+        "shared dependency first."
+    )

@@ -1,0 +1,130 @@
+"""An external outage causes no rollbacks and one notification per audience; bad releases are still rolled back."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import pytest
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.api.notification_policy import NotificationPolicy
+from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
+from incident_commander.guards.gather import BREAKER_CONFIG_MAP
+from incident_rehearsal.behaviour import Behaviour, Context, Exit
+from incident_rehearsal.scenarios.scenario import Service
+from incident_rehearsal.system import RehearsedSystem, policy
+from incident_rehearsal.world import World
+
+TEAMS = ("alpha", "bravo", "delta")
+TIMEOUT = "FATAL: dial tcp 203.0.113.7:443: i/o timeout"
+
+
+class Inbox:
+    def __init__(self) -> None:
+        self.notices: list[object] = []
+
+    async def send(self, notice: object, key: str, thread: str = "") -> str:
+        self.notices.append(notice)
+        return ""
+
+
+class Tenants:
+    """One Deployment per team. While a team is in ``down``, it exits with its error or, without one, is unready."""
+
+    def __init__(self, errors: Sequence[str], *, routed: bool = False) -> None:
+        self.errors = dict(zip(TEAMS, errors, strict=False))
+        self.down: set[str] = set()
+        self.inboxes = {name: Inbox() for name in (self.errors if routed else ["chat"])}
+        routes = [
+            {"metadata": {"name": team}, "spec": {"match": {"namespaces": [team]}, "notify": [{"destination": team}]}}
+            for team in (self.errors if routed else ())
+        ]
+        self.world = World(1)
+        notify = [NotificationPolicy.model_validate(route) for route in routes]
+        self.system = RehearsedSystem(
+            self.world, policies=[policy(Mode.AUTO)], destinations=self.inboxes, notify=notify
+        )
+        self.world.add_node("node-1", cpu="32", memory="64Gi")
+        self.services = [Service(self.world, team, "api", self._behave, ("1", "2", "bad"), 2) for team in self.errors]
+        for service in self.services:
+            self.world.add_namespace(service.namespace, managed=True)
+            service.deploy()
+
+    def _behave(self, context: Context) -> Behaviour:
+        team = context.pod["metadata"]["namespace"]
+        if not self.errors[team]:
+            return Behaviour(answering=lambda: team not in self.down)
+        crash = Exit(1, (self.errors[team],))
+        if team in self.down or context.tag == "bad":
+            return Behaviour(exit_after=1.0, exit=crash)
+        return Behaviour(failing=lambda: crash if team in self.down else None)
+
+    async def release(self, tag: str, seconds: int) -> None:
+        await self.system.engine.run(seconds=700)
+        for service in self.services:
+            service.roll_out(tag=tag, change="release")
+        await self.system.engine.run(seconds=seconds)
+
+    async def run_outage(self, teams: Sequence[str], seconds: int) -> None:
+        self.down = set(teams)
+        await self.system.engine.run(seconds=seconds)
+
+    def count_escalations(self) -> int:
+        return sum(entry.phase is Phase.ESCALATED for one in self.system.incidents() for entry in one.status.timeline)
+
+
+@pytest.mark.parametrize(
+    ("errors", "healthy_seconds"),
+    [([TIMEOUT] * 3, 900), (["panic: no flags", "Fehler 17", TIMEOUT], 120), ([""] * 3, 400)],
+    ids=["same error", "different errors soon after the release", "failing probes"],
+)
+async def test_an_external_outage_changes_nothing_and_notifies_once(errors: list[str], healthy_seconds: int) -> None:
+    tenants = Tenants(errors)
+    await tenants.release("2", healthy_seconds)
+    await tenants.run_outage(TEAMS, 600)
+    (notice,) = tenants.inboxes["chat"].notices
+    assert "Suspected shared cause" in str(notice)
+    await tenants.run_outage([], 1300)
+    assert tenants.count_escalations() == 1
+    assert [one.status.outcome for one in tenants.system.incidents()] == [Outcome.SELF_HEALED] * 3
+    assert not any(one.status.execution.attempts for one in tenants.system.incidents())
+    assert tenants.world.api.store.get(kinds.CONFIG_MAP, OPERATOR_NAMESPACE, BREAKER_CONFIG_MAP) is None
+
+
+async def test_each_audience_is_notified_without_the_names_of_other_namespaces() -> None:
+    tenants = Tenants([TIMEOUT] * 3, routed=True)
+    await tenants.release("2", 400)
+    await tenants.run_outage(TEAMS, 300)
+    for team, inbox in tenants.inboxes.items():
+        (notice,) = inbox.notices
+        assert "Suspected shared cause: 203.0.113.7" in str(notice)
+        visible = f"{notice} {tenants.system.incidents(team)[0].status.model_dump(exclude={'delivered'})}"
+        assert [name for name in TEAMS if name in visible] == [team]
+
+
+async def test_a_workload_that_does_not_recover_with_the_others_is_escalated() -> None:
+    tenants = Tenants([TIMEOUT] * 2)
+    await tenants.release("2", 400)
+    await tenants.run_outage(TEAMS, 300)
+    (team,) = (one.metadata.namespace for one in tenants.system.incidents() if one.status.phase is Phase.PLANNING)
+    await tenants.run_outage([team], 1500)
+    assert tenants.system.incidents(team)[0].status.phase is Phase.ESCALATED
+
+
+async def test_a_release_that_ran_healthily_is_rolled_back_only_with_approval() -> None:
+    tenants = Tenants([TIMEOUT])
+    await tenants.release("2", 400)
+    await tenants.run_outage(TEAMS, 300)
+    (incident,) = tenants.system.incidents()
+    assert incident.status.phase is Phase.AWAITING_APPROVAL
+
+
+async def test_simultaneous_bad_releases_are_rolled_back_without_waiting() -> None:
+    tenants = Tenants([TIMEOUT] * 3)
+    await tenants.release("bad", 800)
+    incidents = tenants.system.incidents()
+    assert [one.status.outcome for one in incidents] == [Outcome.REMEDIATED] * 3
+    assert all(entry.reason != Reason.CORRELATING for one in incidents for entry in one.status.timeline)
