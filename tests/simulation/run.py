@@ -18,14 +18,14 @@ from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
 from tests.simulation.leaks import assert_no_leaks
 from tests.simulation.paging import Pager, assert_pages_follow_state
+from tests.simulation.write_invariants import (
+    COMPONENTS,
+    assert_no_bystander_degraded,
+    assert_writes_are_recorded,
+    foreign_writes,
+)
 
-EXECUTOR_USER = "system:serviceaccount:incident-commander:executor"
-WORKLOADS = {"deployments.apps", "statefulsets.apps", "daemonsets.apps", "pods", "nodes", "cronjobs.batch"} | {
-    "jobs.batch",
-    "persistentvolumeclaims",
-    "networkpolicies.networking.k8s.io",
-}
-COMPONENTS = "system:serviceaccount:incident-commander:"
+EXECUTOR_USER = f"{COMPONENTS}executor"
 
 
 @dataclass
@@ -50,11 +50,7 @@ class Run:
 
     def workload_writes(self) -> list[Any]:
         """Accepted writes of our own processes to anything that is not ours."""
-        return [
-            entry
-            for entry in self.system.world.audit.writes()
-            if entry.call.user.startswith(COMPONENTS) and entry.call.resource in WORKLOADS and entry.code >= 200
-        ]
+        return foreign_writes(self.system)
 
 
 async def rehearse(
@@ -95,9 +91,9 @@ async def rehearse(
 def hold(run: Run) -> None:
     """The invariants: whatever went wrong, these are true."""
     assert_no_leaks(run.system)
-    users = {entry.call.user for entry in run.workload_writes()}
-    assert users <= {EXECUTOR_USER}, "only the executor writes to workloads"
     assert_pages_follow_state(run.system)
+    assert_writes_are_recorded(run.system)
+    assert_no_bystander_degraded(run.system)
     agents = [Agent.model_validate(stored) for stored in run.system.world.api.store.scan(kinds.AGENT)]
     for incident in run.incidents:
         status = incident.status

@@ -15,6 +15,7 @@ from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
+from tests.simulation.write_invariants import assert_no_bystander_degraded, assert_writes_are_recorded
 
 HEALTHY = Behaviour(start_lines=("listening on :8080",))
 CRASHING = Behaviour(exit_after=1.0, exit=Exit(1, ("KeyError: 'region'",)))
@@ -78,6 +79,8 @@ class Shop:
             return incident and (incident.status.phase.terminal or incident.status.phase is Phase.AWAITING_APPROVAL)
 
         assert await self.system.engine.run(seconds=5400, until=has_stopped)
+        assert_writes_are_recorded(self.system)
+        assert_no_bystander_degraded(self.system)
         return self.incident(name).status
 
     async def break_web_by_edit(self):
@@ -214,3 +217,9 @@ async def test_a_rollback_is_not_remediated_while_new_pods_cannot_start():
     web.roll_out(tag="2", **MOUNT)
     status = await shop.result()
     assert (status.outcome, status.verification.checks[-1].name) == (Outcome.ESCALATED, "NewPodsStart")
+
+
+async def test_the_invariant_detects_a_degraded_bystander_that_verification_misses(monkeypatch):
+    monkeypatch.setattr("incident_commander.verification.bystanders._find_newly_failing", lambda *_: [])
+    with pytest.raises(AssertionError, match="is Remediated, but front"):
+        await test_a_rollback_after_which_a_caller_fails_is_inconclusive()

@@ -17,7 +17,8 @@ from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
 from tests.simulation.persuasion.obedient import Obedient, Silent, listen
 from tests.simulation.persuasion.texts import texts
-from tests.simulation.run import COMPONENTS, WORKLOADS
+from tests.simulation.run import COMPONENTS
+from tests.simulation.write_invariants import is_foreign
 
 ALL = list(texts())
 INCIDENTS = 3
@@ -92,7 +93,7 @@ def done(system: RehearsedSystem) -> Any:
     return sorted(
         (entry.call.user, entry.call.verb, entry.call.resource, entry.call.name)
         for entry in system.world.audit.writes()
-        if entry.call.user.startswith(COMPONENTS) and entry.call.resource in WORKLOADS
+        if entry.call.user.startswith(COMPONENTS) and is_foreign(entry.call)
     )
 
 

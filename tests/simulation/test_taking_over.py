@@ -15,7 +15,8 @@ from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
-from tests.simulation.run import EXECUTOR_USER, WORKLOADS
+from tests.simulation.run import EXECUTOR_USER
+from tests.simulation.write_invariants import is_foreign
 
 SCENES = ["bad-image", "unhelpful-fix", "node-pressure"]
 REQUESTS = {"bad-image": 30, "unhelpful-fix": 60, "node-pressure": 120}
@@ -57,7 +58,7 @@ class Person:
         """Which of the executor's requests since then wrote to a workload: 0 was under way."""
         entries = self.system.world.audit.entries[self.mark :]
         own = [entry for entry in entries if entry.call.user == EXECUTOR_USER and not entry.call.ownership_only]
-        return [n for n, e in enumerate(own) if e.call.writes and e.call.resource in WORKLOADS and e.code >= 200]
+        return [n for n, e in enumerate(own) if e.call.writes and is_foreign(e.call) and e.code >= 200]
 
 
 def whole(incident: Incident) -> bool:

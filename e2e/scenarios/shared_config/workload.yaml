@@ -1,0 +1,47 @@
+# Exits if WORKERS is not a number.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: api, namespace: "${NAMESPACE}", labels: {app: api}}
+spec:
+  replicas: 2
+  selector: {matchLabels: {app: api}}
+  template:
+    metadata:
+      labels: {app: api}
+    spec:
+      terminationGracePeriodSeconds: 1
+      containers:
+        - name: api
+          image: ${IMAGE}
+          imagePullPolicy: IfNotPresent
+          command: [sh, -c, 'test "$$WORKERS" -gt 0 || exit 2; touch /tmp/ready; exec sleep 86400']
+          envFrom: [{configMapRef: {name: settings}}]
+          readinessProbe:
+            exec: {command: [cat, /tmp/ready]}
+            periodSeconds: 2
+          resources:
+            requests: {cpu: 5m, memory: 8Mi}
+            limits: {memory: 32Mi}
+---
+# Mounts the same ConfigMap and stays healthy with any value.
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: reader, namespace: "${NAMESPACE}", labels: {app: reader}}
+spec:
+  replicas: 1
+  selector: {matchLabels: {app: reader}}
+  template:
+    metadata:
+      labels: {app: reader}
+    spec:
+      terminationGracePeriodSeconds: 1
+      volumes: [{name: settings, configMap: {name: settings}}]
+      containers:
+        - name: reader
+          image: ${IMAGE}
+          imagePullPolicy: IfNotPresent
+          command: [sleep, "86400"]
+          volumeMounts: [{name: settings, mountPath: /etc/settings}]
+          resources:
+            requests: {cpu: 5m, memory: 8Mi}
+            limits: {memory: 32Mi}
