@@ -88,6 +88,14 @@ class TestApprove:
         stage.cluster.refuse[("get", "deployments.apps")] = errors.Forbidden("no")
         assert stage.run("approve", "web-crash", "--yes").code == 0
 
+    def test_an_approver_needs_no_permission_to_list_dependants(self) -> None:
+        stage = Stage.of(incident())
+        spec = RemediationPolicySpec(mode=Mode.APPROVE, actions=[step.action for step in PLAN.steps])
+        policy = RemediationPolicy(metadata=ObjectMeta(name="careful"), spec=spec)
+        stage.cluster.put(kinds.REMEDIATION_POLICY, policy.to_json())
+        stage.cluster.refuse[("list", "pods")] = errors.Forbidden("no")
+        assert stage.run("approve", "web-crash", "--yes").code == 0
+
     def test_yes_does_not_ask(self) -> None:
         stage = Stage.of(incident())
         assert stage.run("approve", "web-crash", "--yes").code == 0

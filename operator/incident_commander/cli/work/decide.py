@@ -143,6 +143,8 @@ async def _check_guards(desk: Desk, incident: Incident, plan: Plan, operator_nam
         book = await reader.read(incident, [step.target for step in plan.steps], desk.now())
     except Forbidden:
         return ""
+    if any(str(step.target) not in book.situations for step in plan.steps):
+        return ""  # the target exists, but the approver may not read all of its related objects
     if (refused := book.certain(plan)) is not None:
         desk.trying(f"approve the plan of {incident.key}")
         raise desk.no(
