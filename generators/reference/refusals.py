@@ -43,7 +43,9 @@ def _follow(function: object, package: str, seen: set[object]) -> Iterator[Refus
         if isinstance(node.func, ast.Name) and node.func.id in _SAYS_NO:
             reason, message, *_ = node.args
             passes = any(keyword.arg == "retry_at" for keyword in node.keywords)
-            yield Refused(str(_value(reason, names)), _text(message, names), function.__module__, passes)
+            # A reason forwarded from another package's exception is documented where it is raised.
+            if not (isinstance(reason, ast.Attribute) and reason.attr == "reason"):
+                yield Refused(str(_value(reason, names)), _text(message, names), function.__module__, passes)
         else:
             yield from _follow(_value(node.func, names), package, seen)
 
