@@ -41,10 +41,11 @@ async def test_a_bad_release_after_a_manual_fix_is_a_new_incident(healthy_second
     assert shop.image_tag() == "1.1"
 
 
-async def test_a_second_bad_release_with_the_same_cause_gets_its_own_recommendation() -> None:
+@pytest.mark.parametrize("second_tag", ["missing", "also-missing"])
+async def test_a_second_bad_release_gets_its_own_recommendation(second_tag: str) -> None:
     shop = Shop(Mode.OBSERVE)
     await shop.run(600)
-    for tag in ("missing", "1.1", "also-missing"):
+    for tag in ("missing", "1.1", second_tag):
         shop.web.roll_out(tag=tag)
         await shop.run(360)
     assert len({notice.uid for notice in shop.notices if notice.event == "Recommended"}) == 2

@@ -52,7 +52,7 @@ def accounts_interest(body: Mapping[str, Any]) -> object:
         return None
     if status.get("impact") and not _is_impact_outdated(body):
         return status.get("finishedAt") if spec.get("undo") else None
-    return [alert.get("status") for alert in spec.get("alerts") or []]
+    return [fields.text(status, "problem", "recoveredAt"), *(alert.get("status") for alert in spec.get("alerts") or [])]
 
 
 def _is_impact_outdated(body: Mapping[str, Any]) -> bool:

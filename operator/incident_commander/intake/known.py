@@ -159,6 +159,8 @@ def _goes_on(obj: Object) -> bool:
     """As ``coordinator.phases.again`` sees it. A storm is not diagnosed."""
     status = fields.mapping(obj, "status")
     ended = status.get("phase") == Phase.ESCALATED.value or status.get("outcome") in REOPENABLE_OUTCOMES
+    if fields.text(status, "problem", "recoveredAt"):
+        return False  # Its pages are resolved, so another failure is a new outage.
     acted = any(one.get("outcome") not in NOT_IN_EFFECT for one in fields.items(status, "execution", "attempts"))
     return ended and not acted and fields.mapping(obj, "spec").get("storm") is not True and _about_it_still(status)
 
@@ -176,6 +178,7 @@ def _handed_over(obj: Object, alerts: Sequence[Any]) -> bool:
     if not _about_it_still(status):
         return False
     held = phase == Phase.ESCALATED.value or (phase == Phase.CLOSED.value and outcome in _HANDED_OVER)
+    held = held and not fields.text(status, "problem", "recoveredAt")
     return held and any(alert.firing for alert in _alerts(alerts).values())
 
 

@@ -240,7 +240,9 @@ def _changes(plan: Plan, said: str) -> Iterator[str]:
 
 def _impact(found: Impact | None) -> str:
     """What it cost so far, as far as that is known."""
-    parts = (("felt for {}", "minutes"), ("{} of requests failed", "failed"), ("{}", "users"), ("about {}", "money"))
+    measured = found is not None and found.minutes is not None and found.minutes.is_measured
+    minutes = "felt for {}" if measured else "lasted {}, user impact not measured"
+    parts = ((minutes, "minutes"), ("{} of requests failed", "failed"), ("{}", "users"), ("about {}", "money"))
     figures = [(said, getattr(found, part, None)) for said, part in parts]
     return "; ".join(said.format(f"{one.value} {one.unit}") for said, one in figures if one is not None)
 

@@ -144,8 +144,10 @@ def is_recovery_confirmed(incident: Incident) -> bool:
 
 
 def get_verified_end(incident: Incident) -> datetime | None:
-    """Return when the Incident ended with a healthy target, or None if it did not."""
-    status = incident.status
+    """Return when the target was verified healthy, or None if it was not."""
+    status, problem = incident.status, incident.status.problem
+    if problem is not None and problem.recovered_at is not None and taken_back(incident) is None:
+        return problem.healthy_since
     if status.outcome in _PROVEN:
         return status.finished_at
     was_over = next((entry.at for entry in status.timeline if entry.outcome in _PROVEN), None)
