@@ -76,9 +76,15 @@ def test_markdown_may_begin_with_a_bracket(name: str, start: str) -> None:
 
 
 @pytest.mark.parametrize("name", ["export.csv", "export.txt", "standard input"])
-@pytest.mark.parametrize("text", [TABLE, TABLE.replace(",", ";"), TABLE.replace(",", "\t"), f"Export\n\n{TABLE}"])
+@pytest.mark.parametrize(
+    "text", [TABLE, TABLE.replace(",", ";"), TABLE.replace(",", "\t"), TABLE.replace(",", ", "), f"# Export\n\n{TABLE}"]
+)
 def test_tables_are_rejected(name: str, text: str) -> None:
     assert "CSV is not supported" in rejection(text, name)
+
+
+def test_prose_with_commas_is_not_a_table() -> None:
+    assert imported("On 2026-03-14, the queue filled up.\nAfter a restart, it drained.\n", "notes.txt")
 
 
 def test_a_saved_web_page_is_rejected() -> None:

@@ -109,14 +109,17 @@ def _detect_unsupported(text: str) -> str:
     for signature, name in _SIGNATURES.items():
         if head.lower().startswith(signature):
             return name
-    if _JSON_START.match(head) or re.match(r"#+ |---", head):
+    if _JSON_START.match(head) or re.search(r"\A---|\n##+ ", head):
         return ""
     for delimiter in ",;\t":
         rows = [row for row in csv.reader(head.splitlines(), delimiter=delimiter) if row][:20]
-        # In prose, a space follows each comma.
-        widths = [len(row) for row in rows if len(row) > 1 and not row[1].startswith(" ")]
-        if max(map(widths.count, widths), default=0) > max(1, len(rows) // 2):
-            return "CSV"
+        widths = [len(row) for row in rows]
+        width = max(widths, key=widths.count, default=0)
+        if width > 1 and widths.count(width) > max(1, len(rows) // 2):
+            header = rows[widths.index(width)]
+            # Prose has a space after each comma, and its clauses are longer than column names.
+            if not header[1].startswith(" ") or (width > 2 and all(len(cell.split()) <= 3 for cell in header)):
+                return "CSV"
     return ""
 
 
