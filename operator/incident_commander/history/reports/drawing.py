@@ -95,7 +95,7 @@ def _scale(values: Array, unit: str) -> tuple[float, float, list[float]]:
     low, high = float(np.min(values)), float(np.max(values))
     low = min(low, 0.0) if low < 0 or low < high / 2 else low
     if high - low < _FLAT:
-        high = low + (abs(low) or 1.0)
+        high = low + (abs(low) if abs(low) >= _FLAT else 1.0)
     if unit == "bytes":
         step = 2.0 ** math.ceil(math.log2((high - low) / 4))
     else:

@@ -31,6 +31,7 @@ def test_labels_of_moments_that_are_close_stand_below_each_other() -> None:
 
 
 @example([0.0, 5e-324], "")
+@example([5e-324, 5e-324], "bytes")
 @given(st.lists(st.floats(-1e12, 1e12), min_size=2, max_size=9), st.sampled_from(["", "bytes", "ratio", "pods"]))
 def test_everything_is_inside_whatever_the_values_are(values: list[float], unit: str) -> None:
     for part in drawing(plot([*values], unit), 500, 200):
