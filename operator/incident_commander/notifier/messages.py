@@ -17,6 +17,7 @@ from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.evidence.fields import parse_moment
 from incident_commander.guards.past_attempts import wrote
+from incident_commander.history.audience import redact_for_audience
 from incident_commander.history.words.blast_radius import describe_blast_radius
 from incident_commander.history.words.citations import where
 from incident_commander.history.words.commands import in_a_sentence
@@ -78,7 +79,7 @@ def notice_of(
     said = _plan(incident, plan) if plan is not None and event != Event.OPENED else ""
     why = said if event not in (Event.ENDED, Event.UNDONE, RECOVERED) else ""
     explained = bool(why) or event == Event.ESCALATED
-    return Notice(
+    notice = Notice(
         event=event,
         namespace=meta.namespace or "",
         name=meta.name,
@@ -105,6 +106,7 @@ def notice_of(
         links=links_of(incident, links),
         decisions=tuple(_decisions(incident, act_by)) if still and event != RECOVERED else (),
     )
+    return redact_for_audience(notice, incident)
 
 
 def digest_of(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Notice:

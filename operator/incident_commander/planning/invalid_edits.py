@@ -12,6 +12,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.plan import Step
 from incident_commander.api.statement import Hypothesis
+from incident_commander.errors import Refusal
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.mounts import readers
@@ -43,7 +44,10 @@ def is_rejected(step: Step, situation: Situation, hypothesis: Hypothesis, servic
     crashed_release = find_helm_release(step, situation) is not None and _has_crashed(
         pods_of(_find_reader(step, situation), situation.related)
     )
-    changes = list(_list_changes(step, situation.target))
+    try:
+        changes = list(_list_changes(step, situation.target))
+    except Refusal:
+        return False  # The target changed after the step was planned.
     if crashed_release and not any(change.is_endpoint or change.is_amount for change in changes):
         return True
     verdicts = [

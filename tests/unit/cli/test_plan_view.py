@@ -57,14 +57,14 @@ def test_keys_with_dots_and_slashes_are_quoted() -> None:
     assert found.path == 'metadata.annotations["a.b/c~d"]'
 
 
-@pytest.mark.parametrize("variable", [{"name": "DB_PASSWORD", "value": "hunter2"}, {"name": "A", "value": "b"}])
+@pytest.mark.parametrize("variable", [{"name": "DB_PASSWORD", "value": "hunter2"}, {"name": "A", "value": "8080"}])
 def test_the_value_of_a_secret_variable_is_hidden_wherever_it_stands(variable: dict[str, str]) -> None:
     web = {"name": "web", "env": [variable]}
     other = {"name": "web", "env": [{**variable, "value": "changed"}]}
     ways = [change("/c", [web], [other]), change("/c", [web], []), change("/c", [], [web]), change("/c", None, web)]
     assert all(found for found in ways)
     assert ("hunter2" in str(ways)) is False
-    assert ("b" in str([one.before for one in ways[0]])) is (variable["name"] == "A")
+    assert ("8080" in str([one.before for one in ways[0]])) is (variable["name"] == "A")
 
 
 def test_true_is_not_one() -> None:
