@@ -20,7 +20,7 @@ from incident_commander.api.pattern import Pattern
 from incident_commander.api.policy import Mode
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.history.memory import pattern_of, similar
+from incident_commander.history.memory import pattern_of, rank_similar
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.system import RehearsedSystem, policy
 from incident_rehearsal.world import World
@@ -86,7 +86,7 @@ def recall(
         if pattern is None or one.truth not in truth.values():
             continue
         later = pattern.model_copy(update={"began": pattern.began + _LATER})
-        right = [truth[it.pattern.uid] == one.truth for it in similar(later, [it.pattern for it in past])]
+        right = [truth[it.pattern.uid] == one.truth for it in rank_similar(later, [it.pattern for it in past])]
         result["asked"] += 1
         result["first_right"] += right[:1] == [True]
         result["found"] += len(right)
@@ -103,7 +103,7 @@ def run(*, say: Callable[[str], None], names: Sequence[str] = ()) -> dict[str, A
     question = asked[0].pattern.model_copy(update={"began": asked[0].pattern.began + _LATER})
     say("similar: searching a year")
     began = time.process_time()
-    similar(question, many)
+    rank_similar(question, many)
     spent = time.process_time() - began
     return {
         "by_log": recall(asked, past, asked_by_log),

@@ -126,11 +126,16 @@ _WORD = re.compile(r"(?<!\w)[^\W\d_]{4,}(?!\w)")
 
 
 def similar(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
+    """Rank the past Incidents that the namespace of ``to`` may see."""
+    return rank_similar(to, [pattern for pattern in past if may_recall(pattern, to)])
+
+
+def rank_similar(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
     """Those that began before it and have its cause or most of its signs, the most alike first, then the newest.
 
     A sign that few have counts more than one that many have (as in BM25, by the logarithm of how rare it is).
     """
-    known = [(one, _signs(one)) for one in past if may_recall(one, to)]
+    known = [(one, _signs(one)) for one in past if one.began < to.began and one.uid != to.uid]
     having = Counter(chain.from_iterable(signs for _, signs in known))
     marks = {sign: weight * log(1 + (len(known) + 1) / (having[sign] + 1)) for sign, weight in _signs(to).items()}
     whole = sum(marks.values())
