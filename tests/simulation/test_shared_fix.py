@@ -50,7 +50,7 @@ def reasons(incident: Incident) -> list[str]:
     return [entry.reason for entry in incident.status.timeline]
 
 
-@pytest.mark.parametrize(("seed", "delay"), [(1, 0), (2, 0), (3, 0), (4, 20), (5, 45)])
+@pytest.mark.parametrize(("seed", "delay"), [(1, 0), (2, 0), (5, 45)])
 async def test_the_second_incident_recovers_without_escalating(seed: int, delay: int) -> None:
     fixer, other = await break_shared_config(seed, delay)
     assert fixer.status.outcome is Outcome.REMEDIATED

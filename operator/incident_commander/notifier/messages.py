@@ -14,6 +14,7 @@ from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.notification_policy import NotificationEvent as Event
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.plan import ActionName, Plan
+from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.evidence.fields import parse_moment
 from incident_commander.guards.past_attempts import wrote
@@ -176,7 +177,7 @@ def _verdict(incident: Incident, entry: TimelineEntry, said: str) -> str:
         alerts = [alert.annotations for alert in incident.spec.alerts]
         return next((told[key] for told in alerts for key in ("summary", "description") if told.get(key)), said)
     cause = incident.status.hypotheses[0].summary if incident.status.hypotheses else ""
-    if entry.outcome is Outcome.INCONCLUSIVE:
+    if entry.outcome is Outcome.INCONCLUSIVE or entry.reason == Reason.SHARED_FIX:
         return said
     if entry.outcome is not None and entry.outcome in _ENDS and entry.phase is not Phase.ESCALATED:
         if entry.outcome in (Outcome.SELF_HEALED, Outcome.REJECTED) and _has_written(incident):
