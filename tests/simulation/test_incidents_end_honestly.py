@@ -14,7 +14,7 @@ from tests.simulation.run import hold, rehearse
 @pytest.mark.parametrize("seed", range(1, 4))
 @pytest.mark.parametrize("name", SCENARIOS)
 async def test_every_scenario_ends_as_its_truth_allows(name: str, seed: int) -> None:
-    run = await rehearse(name, seed)
+    run = await rehearse(name, seed, paging=True)
     hold(run)
     if not run.incidents:
         assert None in run.truth.outcomes, "no Incident was made of a real fault"

@@ -33,9 +33,9 @@ async def play(stage: Stage) -> None:
         await wait_for(f"PagerDuty event {action}", check, seconds=seconds, say=stage.say, every=0.5)
 
     await wait_for_page("trigger")
-    await stage.cli("claim", name)
+    await stage.cli("claim", name, "--yes")
     await wait_for_page("acknowledge")
-    await stage.cli("claim", name, "--release")
+    await stage.cli("claim", name, "--release", "--yes")
     await wait_for_page("trigger")
 
     async with _silence(stage.monitoring.alertmanager, stage.namespace):
