@@ -9,6 +9,7 @@ import pytest
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome
 from incident_commander.api.policy import Mode
+from incident_commander.notifier.messages import notice_of
 from incident_commander.ports import Object
 from incident_rehearsal.scenarios.catalogue import SCENARIOS
 from incident_rehearsal.system import RehearsedSystem, policy
@@ -37,3 +38,6 @@ async def test_outcome_names_the_outdated_release(author: str, release: str | No
     assert incident.status.outcome is Outcome.REMEDIATED
     assert incident.status.execution.attempts[-1].steps[0].helm_release == release
     assert ("Helm release shop" in incident.status.message) is bool(release)
+    ended = next(entry for entry in incident.status.timeline if entry.outcome is Outcome.REMEDIATED)
+    notice = notice_of(incident, ended.serial, "Ended", world.clock.now())
+    assert ("Helm release shop" in notice.wanted) is bool(release)

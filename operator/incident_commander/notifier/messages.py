@@ -8,6 +8,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
 from types import MappingProxyType
 
+from incident_commander.actions.helm_drift import describe_outdated_releases
 from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
@@ -211,6 +212,8 @@ def _wanted(incident: Incident, entry: TimelineEntry, event: str, act_by: dateti
             return f"{waits}It is yours: nothing more is done by itself."
         again = f"kubectl incident trigger {incident.status.target} -n {incident.metadata.namespace}"
         return f"{waits}It is yours: carry the plan out{_typed(plan)}, or be asked again by `{again}`."
+    if entry.phase is Phase.RESOLVED:
+        return describe_outdated_releases(incident)
     if event == Event.RECOMMENDED:
         return f"Nothing was changed: carry the plan out{_typed(plan)}, or mend it otherwise."
     if event == Event.ACTING and plan is not None:
