@@ -78,8 +78,13 @@ class Tenants:
 
 @pytest.mark.parametrize(
     ("errors", "healthy_seconds"),
-    [([TIMEOUT] * 3, 900), (["panic: no flags", "Fehler 17", TIMEOUT], 120), ([""] * 3, 400)],
-    ids=["same error", "different errors soon after the release", "failing probes"],
+    [
+        ([TIMEOUT] * 3, 900),
+        (["panic: no flags", "Fehler 17", TIMEOUT], 120),
+        ([""] * 3, 400),
+        (["FATAL: dial tcp: lookup api.vendor.example: no such host"] * 3, 400),
+    ],
+    ids=["same error", "different errors soon after the release", "failing probes", "recognised external host"],
 )
 async def test_an_external_outage_changes_nothing_and_notifies_once(errors: list[str], healthy_seconds: int) -> None:
     tenants = Tenants(errors)

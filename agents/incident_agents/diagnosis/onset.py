@@ -66,7 +66,7 @@ def add_onset(case: Case, hypothesis: Hypothesis, depends_on: Collection[str] = 
 
     ``depends_on`` names the objects to which the analyser attributes the failure.
     """
-    workload = case.by_ref.get(str(hypothesis.object))
+    workload = case.by_ref.get(str(hypothesis.object or case.evidence.target))
     if case.incident is None or workload is None or not workload.revisions or hypothesis.cause in _RESOURCE_CAUSES:
         return hypothesis
     failing = case.sick_of(workload)

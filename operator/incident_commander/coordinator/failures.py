@@ -43,6 +43,7 @@ class Failure:
     escalated: bool = False
     """Whether the Incident was escalated for a shared cause."""
     recovered_at: datetime | None = None
+    silenced: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,7 +113,7 @@ class FailureIndex:
         )
         return Failure(
             incident=incident.key,
-            workload=str(top.object),
+            workload=str(top.object or incident.spec.target_ref),
             began=began,
             mode=top.facts.get("failureMode", ""),
             endpoints=frozenset(address.host for address in addresses),
@@ -121,6 +122,7 @@ class FailureIndex:
             waiting_since=planned.last_transition_time if planned is not None and is_waiting(incident) else None,
             escalated=get_planning_reason(incident) == Reason.SHARED_CAUSE,
             recovered_at=_find_recovery(incident),
+            silenced=incident.status.problem is not None and incident.status.problem.silenced_since is not None,
         )
 
 
@@ -133,6 +135,8 @@ def _has_own_cause(incident: Incident) -> bool:
 
 def _find_recovery(incident: Incident) -> datetime | None:
     alerts, status = incident.spec.alerts, incident.status
+    if status.problem is not None and status.problem.recovered_at is not None:
+        return status.problem.recovered_at
     if any(alert.status is AlertStatus.FIRING for alert in alerts):
         return status.finished_at if status.phase is Phase.CLOSED else None
     return max((alert.ends_at or alert.starts_at for alert in alerts), default=status.finished_at)

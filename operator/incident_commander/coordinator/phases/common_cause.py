@@ -83,6 +83,8 @@ def notifies_for(peer: Failure, own: Failure, now: datetime) -> bool:
     """
     if not own.audience <= peer.audience or _SEVERITIES.index(peer.severity) < _SEVERITIES.index(own.severity):
         return False
+    if peer.silenced and not own.silenced:
+        return False
     if peer.escalated:
         return peer.recovered_at is None or now - peer.recovered_at < RECOVERY_GRACE
     if peer.waiting_since is None or own.waiting_since is None:
