@@ -113,9 +113,10 @@ class Unread:
 
 def rare_of(summary: LogSummary) -> tuple[Template, ...]:
     """Return the rare warning and error templates of a log."""
-    if summary.records < RARE_RECORDS:
+    records = sum(template.count for template in summary.templates)
+    if records < RARE_RECORDS:
         return ()
-    most = max(1, int(summary.records * RARE_SHARE))
+    most = max(1, int(records * RARE_SHARE))
     return tuple(t for t in summary.templates if t.count <= most and t.level >= Level.WARN)
 
 

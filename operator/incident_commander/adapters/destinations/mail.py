@@ -98,7 +98,7 @@ def message(
     return mail
 
 
-def _policy() -> EmailPolicy:
+def _policy() -> EmailPolicy[EmailMessage]:
     """Return a policy that needs no 8BITMIME (RFC 6152) and never encodes a long ID in References (RFC 2047 §5)."""
     headers = HeaderRegistry()
     headers.map_to_type("references", cast("type[BaseHeader]", MessageIDHeader))
