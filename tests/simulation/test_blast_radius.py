@@ -223,3 +223,68 @@ async def test_the_invariant_detects_a_degraded_bystander_that_verification_miss
     monkeypatch.setattr("incident_commander.verification.bystanders._find_newly_failing", lambda *_: [])
     with pytest.raises(AssertionError, match="is Remediated, but front"):
         await test_a_rollback_after_which_a_caller_fails_is_inconclusive()
+
+
+async def test_a_new_chart_label_is_not_a_config_edit():
+    shop = Shop()
+    shop.set_timeout("6")
+    web = shop.deploy("web", crashes_in_release_2, config="settings")
+    await shop.wait()
+    metadata = shop.world.api.get(kinds.CONFIG_MAP, "shop", "settings")["metadata"]
+    shop.world.edit(kinds.CONFIG_MAP, "shop", "settings", metadata=metadata | {"labels": {"helm.sh/chart": "web-2"}})
+    web.roll_out(tag="2")
+    assert (await shop.result()).outcome is Outcome.REMEDIATED
+
+
+async def test_a_restart_that_activates_the_removal_of_a_key_needs_approval():
+    shop = Shop()
+    shop.deploy("web", lambda _: Behaviour(memory_growth=MIB / 12), config="settings")
+    await shop.wait()
+    shop.world.set_config("shop", "settings", {})
+    status = await shop.result()
+    assert (status.phase, status.plan.blast_radius.pending_config) == (Phase.AWAITING_APPROVAL, ["ConfigMap/settings"])
+
+
+async def test_a_rollback_is_not_remediated_while_a_required_file_is_missing():
+    shop = Shop()
+    shop.world.set_config("shop", "settings", {"TIMEOUT": "5", "regions": "eu"})
+    web = shop.deploy("web", lambda c: CRASHING if c.files and "regions" not in c.files else HEALTHY)
+    web.roll_out(**MOUNT)
+    await shop.wait()
+    shop.world.set_config("shop", "settings", {"TIMEOUT": "5"})
+    await shop.wait(300)
+    web.roll_out(tag="2", **MOUNT)
+    status = await shop.result()
+    assert (status.outcome, status.verification.checks[-1].name) == (Outcome.ESCALATED, "NewPodsStart")
+
+
+async def test_a_revert_that_activates_another_staged_key_needs_approval():
+    shop = Shop()
+    web = shop.deploy("web", lambda c: HEALTHY if c.env["TIMEOUT"] == "5" else REJECTS_TIMEOUT, config="settings")
+    for timeout in ("5", "5x"):
+        await shop.wait()
+        shop.world.set_config("shop", "settings", {"TIMEOUT": timeout, "DB_HOST": "next.db.example"})
+    shop.world.api.delete(kinds.POD, "shop", web.stage(None, "").pods()[0]["metadata"]["name"])
+    status = await shop.result()
+    assert (status.phase, status.plan.blast_radius.pending_config) == (Phase.AWAITING_APPROVAL, ["ConfigMap/settings"])
+
+
+async def test_a_reader_that_is_ready_between_crashes_does_not_rely_on_the_edit():
+    shop, crashing = Shop(), Behaviour(exit_after=20.0, exit=REJECTS_TIMEOUT.exit)
+    for name in ("api", "web"):
+        shop.deploy(name, lambda c: HEALTHY if c.env["TIMEOUT"] == "5" else crashing, config="settings")
+    await shop.wait()
+    shop.set_timeout("5x")
+    for pod in list(shop.world.api.store.scan(kinds.POD, "shop")):
+        shop.world.api.delete(kinds.POD, "shop", pod["metadata"]["name"])
+    assert ((await shop.result()).phase, shop.timeout) == (Phase.RESOLVED, "5")
+
+
+async def test_a_caller_configured_by_a_config_map_is_a_dependant():
+    shop = Shop(Mode.APPROVE)
+    shop.world.set_config("shop", "front", {"WEB_URL": "http://web:80"})
+    shop.deploy("front", config="front")
+    web = shop.deploy("web", crashes_in_release_2)
+    await shop.wait()
+    web.roll_out(tag="2")
+    assert [entry.name for entry in (await shop.result()).plan.blast_radius.dependants] == ["front"]

@@ -48,6 +48,10 @@ class Situation:
     """Metadata of the ConfigMaps that the target's pods read."""
     secret_edits: Mapping[str, datetime] = field(default_factory=dict)
     """When each Secret that the target's pods read last changed, if the change journal records it."""
+    config_versions: Mapping[str, Sequence[Version]] = field(default_factory=dict)
+    """The change journal's versions of each of ``config_maps``, by name."""
+    switched_config: Mapping[str, Mapping[str, str]] = field(default_factory=dict, repr=False)
+    """Data of the ConfigMaps that only some of the target's revisions read, by name."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -56,7 +56,7 @@ class RevertChange(Action):
             raise Refusal(Reason.NO_OP, f"{reference(target)} holds all that it held before")
         edit, at = last_edit(target, values, request.issued_at)
         _require_open(target, changed)
-        _require_unused(request.situation, workload, changed, at)
+        _require_unused(request.situation, workload, changed, at, request.issued_at)
         return spell_out(
             request,
             values=values,
@@ -93,9 +93,11 @@ def _require_open(target: Object, changed: Mapping[str, str | None]) -> None:
             )
 
 
-def _require_unused(situation: Situation, failing: Object, keys: Collection[str], since: datetime) -> None:
+def _require_unused(
+    situation: Situation, failing: Object, keys: Collection[str], since: datetime, now: datetime
+) -> None:
     """Raise ``Refusal`` (``OthersRelyOnIt``) if another reader works and may be using the edited keys."""
     for reader in find_dependants(situation.target, situation.related):
         name = reference(reader.workload)
-        if name != reference(failing) and relies_on_edit(reader, situation.target, keys, since):
+        if name != reference(failing) and relies_on_edit(reader, situation.target, keys, since, now):
             raise Refusal("OthersRelyOnIt", f"{name} is healthy with the current {reference(situation.target)}")

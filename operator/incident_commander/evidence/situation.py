@@ -7,7 +7,7 @@ compute equal steps.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection, Coroutine, Sequence
+from collections.abc import Collection, Coroutine, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
 from typing import Any
@@ -24,6 +24,7 @@ from incident_commander.evidence.dependants import WORKLOAD_KINDS, Dependant, fi
 from incident_commander.evidence.mounts import Source, pod_spec, read_by
 from incident_commander.evidence.owners import MAX_CLIMB, Objects, Owner, controller, selects
 from incident_commander.evidence.rescalings import may_be_by_hand
+from incident_commander.evidence.revisions import revisions
 from incident_commander.evidence.scope import JUDGED
 from incident_commander.ports import ChangeHistory, Cluster, Immediate, Object, Version
 
@@ -45,6 +46,7 @@ _READ = frozenset({*JUDGED.kinds, *_REVERTED})
 """What those who plan, vote and act may read. To ask for more would put refusals into the cluster's audit log."""
 _SCALABLE = frozenset({"Deployment", "StatefulSet", "ReplicaSet"})
 _RUNS_PODS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job"})
+_MAX_CALLER_CONFIG_MAPS = 32
 _CLUSTER_CA = "kube-root-ca.crt"
 """Projected into every pod, and maintained by Kubernetes."""
 
@@ -89,7 +91,7 @@ async def read_situation(
     related = {asked.resource: found for asked, found in zip(questions, answers, strict=True)}
     callers: list[Dependant] = []
     if history is not None:
-        callers = await _read_callers(cluster, obj, related)
+        callers = await _read_callers(cluster, obj, related, with_config)
         related[history.resource] = [o for o in related[history.resource] if _owned_by(o, obj)]
     if target.kind in _RUNS_PODS:
         owners = [obj, *related.get(kinds.REPLICA_SET.resource, [])]
@@ -101,21 +103,30 @@ async def read_situation(
     reverted = kind in _REVERTED or (target.kind in _SCALABLE and may_be_by_hand(obj))
     versions = await _versions(changes, kind, obj) if changes is not None and reverted else None
     sources = [source for source in read_by(pod_spec(obj)) if source[1] != _CLUSTER_CA]
+    config_maps = await _read_config_maps(cluster, namespace, sources) if with_config else []
     return Situation(
         target=obj,
         related=related,
         resize_offered=resize,
         versions=versions,
         callers=callers,
-        config_maps=await _read_config_maps(cluster, namespace, sources) if with_config else (),
+        config_maps=[kinds.CONFIG_MAP.body(metadata=config["metadata"]) for config in config_maps],
+        config_versions={
+            fields.name(config): await _versions(changes, kinds.CONFIG_MAP, config) or ()
+            for config in config_maps
+            if changes is not None
+        },
+        switched_config=await _read_switched_config(cluster, obj, related) if with_config and history else {},
         secret_edits=await _read_secret_edits(changes, namespace, sources) if changes is not None else {},
     )
 
 
-async def _read_callers(cluster: Cluster, workload: Object, listed: Objects) -> list[Dependant]:
+async def _read_callers(cluster: Cluster, workload: Object, listed: Objects, with_config: bool) -> list[Dependant]:
     """Return the workload's callers. Their controllers are listed only if a pod has the address of its Service."""
     labels = fields.strings(workload, "spec", "template", "metadata", "labels")
     services = [s for s in listed[kinds.SERVICE.resource] if selects(fields.strings(s, "spec", "selector"), labels)]
+    if services and with_config:
+        listed = {**listed, kinds.CONFIG_MAP.resource: await _read_caller_config(cluster, workload, listed)}
     if not find_clients(services, listed, Dependency.CALLER):
         return []
     missing = [kind for kind in WORKLOAD_KINDS if kind.resource not in listed]
@@ -125,13 +136,31 @@ async def _read_callers(cluster: Cluster, workload: Object, listed: Objects) -> 
 
 
 async def _read_config_maps(cluster: Cluster, namespace: str | None, sources: Sequence[Source]) -> list[Object]:
-    """Return the metadata of the ConfigMaps that exist and are readable."""
+    """Return the ConfigMaps that exist and are readable."""
     config_maps = []
     for kind, name in sources:
         if kind == kinds.CONFIG_MAP:
             with suppress(NotFound, Forbidden):
-                config_maps.append(kind.body(metadata=(await cluster.get(kind, namespace, name))["metadata"]))
+                config_maps.append(kind.body(**await cluster.get(kind, namespace, name)))
     return config_maps
+
+
+async def _read_switched_config(cluster: Cluster, workload: Object, related: Objects) -> dict[str, Mapping[str, str]]:
+    """Kustomize and users of immutable ConfigMaps deliver an edit as a ConfigMap with a new name."""
+    current = set(read_by(pod_spec(workload)))
+    switched = {
+        s for revision in revisions(workload, related) for s in current ^ set(read_by(pod_spec(revision.template)))
+    }
+    config_maps = await _read_config_maps(cluster, fields.namespace(workload), sorted(switched, key=lambda s: s[1]))
+    return {fields.name(config): fields.strings(config, "data") for config in config_maps}
+
+
+async def _read_caller_config(cluster: Cluster, workload: Object, listed: Objects) -> list[Object]:
+    """Return the ConfigMaps that other pods read at start. The executor may get ConfigMaps, but not list them."""
+    sources = {s for pod in listed[kinds.POD.resource] for s, at_start in read_by(pod_spec(pod)).items() if at_start}
+    names = sorted(name for kind, name in sources - set(read_by(pod_spec(workload))) if kind == kinds.CONFIG_MAP)
+    wanted = [(kinds.CONFIG_MAP, name) for name in names[:_MAX_CALLER_CONFIG_MAPS]]
+    return await _read_config_maps(cluster, fields.namespace(workload), wanted)
 
 
 async def _read_secret_edits(

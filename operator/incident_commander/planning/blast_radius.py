@@ -23,7 +23,7 @@ from incident_commander.api.runbook import Precondition, Runbook
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields, pods
-from incident_commander.evidence.config_state import edited_at, has_started_since, readiness_changed_at
+from incident_commander.evidence.config_state import edited_at, has_started_since, list_edit_times, readiness_changed_at
 from incident_commander.evidence.dependants import Dependant, find_dependants, group_by_owner
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.mounts import Source, pod_spec, read_by
@@ -71,7 +71,12 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
     stateful = [pod for pod in replaced if _may_have_served(pod)] if discards_release else [target, *replaced]
     written = {str(other.target) for other in plan.steps if other.verb is not Verb.NONE}
     configs = [config for config in situation.config_maps if reference(config) not in written]
-    edits = {(kinds.CONFIG_MAP, fields.name(config)): edited_at(config, target) for config in configs}
+    edits = {
+        (kinds.CONFIG_MAP, fields.name(config)): _find_remaining_edit(
+            config, situation, is_reverted=reference(config) in written
+        )
+        for config in situation.config_maps
+    }
     edits |= {(kinds.SECRET, name): at for name, at in situation.secret_edits.items()}
     pending = [source for source, at in edits.items() if at and _is_pending(source, at, replaced, situation)]
     return StepImpact(
@@ -218,6 +223,12 @@ def _find_data_folder(obj: Object, owner: Object) -> str:
     return only_copy(obj, alone=fields.integer(owner, "spec", "replicas") == 1)
 
 
+def _find_remaining_edit(config_map: Object, situation: Situation, *, is_reverted: bool) -> datetime | None:
+    """Return the time of the newest edit that the plan keeps. A revert removes only the last one."""
+    times = list_edit_times(config_map, situation.target, situation.config_versions.get(fields.name(config_map), ()))
+    return max(times[1:] if is_reverted else times, default=None)
+
+
 def _is_pending(source: Source, at: datetime, replaced: Sequence[Object], situation: Situation) -> bool:
     """Return True if a replaced pod predates an edit that the workload's owner has not rolled out."""
     if not any(pods.phase(pod) == "Running" and not has_started_since(pod, at) for pod in replaced):
@@ -230,7 +241,8 @@ def _is_pending(source: Source, at: datetime, replaced: Sequence[Object], situat
 
 def _is_untested(config_map: Object, situation: Situation) -> bool:
     """Return True if older pods still read the ConfigMap, and every pod started since its last edit has failed."""
-    readers = [(pod, at) for pod in _running_pods(situation) if (at := edited_at(config_map, pod)) is not None]
+    versions = situation.config_versions.get(fields.name(config_map), ())
+    readers = [(pod, at) for pod in _running_pods(situation) if (at := edited_at(config_map, pod, versions))]
     newer = [pod for pod, at in readers if has_started_since(pod, at)]
     stable = (pod for pod in newer if pods.ready(pod) and not any(c.restarts for c in pods.containers(pod)))
     return 0 < len(newer) < len(readers) and not any(stable)

@@ -17,11 +17,13 @@ from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.quantity import parse_quantity
 from incident_commander.evidence import fields
 from incident_commander.evidence.authors import BORN
+from incident_commander.evidence.mounts import pod_spec, read_by
 from incident_commander.evidence.owners import pods_of
 from incident_commander.evidence.pods import all_containers
-from incident_commander.evidence.revisions import releases, revisions
+from incident_commander.evidence.redaction.names import holds_secret
+from incident_commander.evidence.revisions import pods_of_revision, releases, revisions
 from incident_commander.evidence.trim import applied
-from incident_commander.planning.config_values import diff_container_settings, read_container_settings
+from incident_commander.planning.config_values import ValueChange, diff_container_settings, read_container_settings
 from incident_commander.planning.invalid_edits import was_oom_killed
 from incident_commander.ports import Object
 
@@ -116,11 +118,39 @@ def _list_tuned_settings(step: Step, situation: Situation) -> Iterator[str]:
         for resource in ("memory", "cpu") if step.action is ActionName.ROLLBACK_ROLLOUT else ():
             if _read_limit(new, resource) < _read_limit(old, resource):
                 yield f"a lowered {resource} limit"
-        for change in diff_container_settings(old, new):
-            if change.is_endpoint and not change.is_dangling(services):
-                yield f"a new endpoint in {change.key or 'args'}"
-            elif change.is_amount and out_of_memory:
-                yield f"a new size in {change.key or 'args'}"
+    changes = [change for old, new in pairs for change in diff_container_settings(old, new)]
+    if step.action is ActionName.ROLLBACK_ROLLOUT:
+        specs = pod_spec(restored.template), pod_spec(situation.target)
+        changes += _diff_switched_config(*specs, situation)
+        was_admitted = bool(pods_of_revision(known[0], pods_of(situation.target, situation.related)))
+        if was_admitted and any(
+            fields.mapping(old, "securityContext") != fields.mapping(new, "securityContext")
+            for old, new in (specs, *pairs)
+            if old
+        ):
+            yield "a new securityContext"
+    for change in changes:
+        if change.is_endpoint and not change.is_dangling(services):
+            yield f"a new endpoint in {change.key or 'args'}"
+        elif change.is_amount and out_of_memory:
+            yield f"a new size in {change.key or 'args'}"
+        elif change.old and change.new and holds_secret(change.key, change.new):
+            yield f"a new credential in {change.key or 'args'}"
+
+
+def _diff_switched_config(old_spec: Object, new_spec: Object, situation: Situation) -> list[ValueChange]:
+    """Return the well-formed values that changed because the pod spec refers to other ConfigMaps."""
+    before, after = (
+        {
+            key: value
+            for kind, name in read_by(spec)
+            if kind == kinds.CONFIG_MAP
+            for key, value in situation.switched_config.get(name, {}).items()
+        }
+        for spec in (old_spec, new_spec)
+    )
+    changes = (ValueChange(key, before.get(key, ""), value) for key, value in after.items())
+    return [change for change in changes if change.old != change.new and not change.is_malformed]
 
 
 def _read_limit(container: Object, resource: str) -> Decimal:

@@ -13,6 +13,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
 from incident_commander.evidence import fields, pods
 from incident_commander.evidence.authors import BORN, Edit, last_alteration, last_edit, tool
+from incident_commander.evidence.config_state import has_same_data
 from incident_commander.evidence.helm_upgrade import find_upgraded_release
 from incident_commander.evidence.mounts import read_by
 from incident_commander.evidence.revisions import releases, same_program
@@ -136,9 +137,13 @@ def outdated(workload: Workload) -> str:
 
 def _changed_at(workload: Workload, kind: Kind, name: str) -> datetime | None:
     """By the object itself, or, where nobody may read it, by the journal of changes."""
-    edit = last_edit(workload.evidence.find(kind, workload.namespace, name))
+    source = workload.evidence.find(kind, workload.namespace, name)
+    versions = versions_of(workload.evidence.versions, kind, workload.namespace, name)
+    edit = last_edit(source)
+    if kind == kinds.CONFIG_MAP and len(versions) > 1 and (edit is None or edit.at <= versions[0].at):
+        return next((new.at for new, old in pairwise(versions) if not has_same_data(new, old)), versions[-1].at)
     times = [edit.at] if edit is not None else []
-    times += [v.at for v in versions_of(workload.evidence.versions, kind, workload.namespace, name) if v.digest]
+    times += [version.at for version in versions if version.digest]
     return max(times, default=None)
 
 
