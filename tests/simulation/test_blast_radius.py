@@ -288,3 +288,16 @@ async def test_a_caller_configured_by_a_config_map_is_a_dependant():
     await shop.wait()
     web.roll_out(tag="2")
     assert [entry.name for entry in (await shop.result()).plan.blast_radius.dependants] == ["front"]
+
+
+async def test_an_edit_stays_pending_after_an_aborted_rollout():
+    shop = Shop()
+    web = shop.deploy("web", lambda _: Behaviour(memory_growth=MIB / 30), config="settings")
+    await shop.wait()
+    shop.set_timeout("60")
+    web.roll_out(tag="missing")
+    await shop.wait(20)
+    web.roll_out(tag="1")
+    await shop.wait(2000)
+    status = await shop.result()
+    assert (status.phase, status.plan.blast_radius.pending_config) == (Phase.AWAITING_APPROVAL, ["ConfigMap/settings"])

@@ -231,9 +231,12 @@ def _find_remaining_edit(config_map: Object, situation: Situation, *, is_reverte
 
 def _is_pending(source: Source, at: datetime, replaced: Sequence[Object], situation: Situation) -> bool:
     """Return True if a replaced pod predates an edit that the workload's owner has not rolled out."""
-    if not any(pods.phase(pod) == "Running" and not has_started_since(pod, at) for pod in replaced):
-        return False
-    if any(revision.since and revision.since >= at for revision in revisions(situation.target, situation.related)):
+    stale = [pod for pod in replaced if pods.phase(pod) == "Running" and not has_started_since(pod, at)]
+    newest = next(iter(revisions(situation.target, situation.related)), None)
+    if newest is not None and newest.since is not None and newest.since >= at:
+        # A later rollout delivers the edit, unless it went back to pods that were still running.
+        stale = list(pods_of_revision(newest, stale))
+    if not stale:
         return False
     only_at_start = read_by(pod_spec(situation.target)).get(source)
     return only_at_start or not any(has_started_since(pod, at) for pod in _running_pods(situation))
