@@ -127,7 +127,8 @@ class Stage(Workbench):
                 raise NotYet(f"{len(opened)} Incidents are open")
 
         await wait_for("the alerts of the start to end", ask, seconds=FIRING_SECONDS, say=self.say)
-        self.seen += [str(incident["metadata"]["name"]) for incident in await self.incidents()]
+        names = [str(incident["metadata"]["name"]) for incident in await self.incidents()]
+        self.seen += [name for name in names if name not in self.seen]
 
     async def read(self, name: str) -> Json:
         """An Incident."""

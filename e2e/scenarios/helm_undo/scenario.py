@@ -6,6 +6,8 @@ from e2e.harness.stage import Stage
 from e2e.scenarios.helm_upgrade.scenario import check_corrected_upgrade, roll_back_bad_release
 
 LETTER = "H"
+ALONE = True
+"""Together with other scenarios' undos, this one could trip the cluster's circuit breaker."""
 
 
 async def play(stage: Stage) -> None:
