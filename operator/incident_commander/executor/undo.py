@@ -12,7 +12,7 @@ from incident_commander.actions.send import look, send
 from incident_commander.actions.write import is_undone, shows, to_undo
 from incident_commander.api.incident import Attempt, Incident, StepOutcome, StepRecord
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
-from incident_commander.api.plan import Verb, VerificationPlan
+from incident_commander.api.plan import ActionName, Verb, VerificationPlan
 from incident_commander.api.reasons import Reason
 from incident_commander.consensus.digest import plan_digest
 from incident_commander.errors import AlreadyExists, Conflict, Forbidden, Invalid, NotFound, Refusal
@@ -60,10 +60,14 @@ async def take_back(cluster: Cluster, clock: Clock, incident: Incident) -> list[
             incident = await journal.store(cluster, incident, record.with_attempt(incident.status.execution, attempt))
         except Conflict:
             return []
-    taken_back = []
+    taken_back: list[StepRecord] = []
     for index in reversed(_written(attempt)):
         step = attempt.steps[index]
-        outcome, reason, message = await _undo_step(cluster, step, reverted(incident.status.verification, attempt))
+        if rollback := _find_remaining_rollback(taken_back):
+            outcome, reason = StepOutcome.UNDO_FAILED, rollback.reason
+            message = f"left unchanged because the rollback of {rollback.target} could not be undone"
+        else:
+            outcome, reason, message = await _undo_step(cluster, step, reverted(incident.status.verification, attempt))
         _log.info(message, incident=incident.key, step=step.name, outcome=outcome.value, reason=reason)
         attempt = record.with_step(
             attempt, index, outcome=outcome, reason=reason, message=message[:1024], finished_at=clock.now()
@@ -72,6 +76,12 @@ async def take_back(cluster: Cluster, clock: Clock, incident: Incident) -> list[
     attempt = _conclude(attempt, clock)
     await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
     return taken_back
+
+
+def _find_remaining_rollback(steps: list[StepRecord]) -> StepRecord | None:
+    """Return a rollback whose undo failed. Its pods depend on the earlier steps, such as a reverted ConfigMap."""
+    failed = (step for step in steps if step.outcome is StepOutcome.UNDO_FAILED)
+    return next((step for step in failed if step.action is ActionName.ROLLBACK_ROLLOUT), None)
 
 
 def overdue(incident: Incident, attempt: Attempt, now: datetime) -> str:

@@ -8,7 +8,7 @@ from incident_commander.actions.send import look
 from incident_commander.actions.write import is_undone, shows, to_undo
 from incident_commander.api.incident import Attempt, CheckResult, Incident, Phase, StepOutcome, UndoRequest
 from incident_commander.api.names import LABEL_RESTORED
-from incident_commander.api.plan import Verb
+from incident_commander.api.plan import ActionName, Verb
 from incident_commander.cli.render.incident import table_of
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import check_digest, write_decision
@@ -63,6 +63,12 @@ def _standing_attempt(desk: Desk, incident: Incident) -> Attempt:
         raise desk.no(f"the last attempt ({last.id}) ended as {last.outcome}: no change of it stands", show)
     if incident.status.phase is Phase.ROLLING_BACK:
         raise desk.no("it is being undone already", show)
+    plan = incident.status.plan
+    for planned in plan.steps if plan is not None and plan.digest == last.plan_digest else ():
+        if planned.action is ActionName.ROLLBACK_ROLLOUT and not planned.undo.possible:
+            raise desk.no(
+                f"the rollback of {planned.target} cannot be undone: {planned.undo.reason}", "deploy the release again"
+            )
     if not any(step.undo_possible for step in last.steps):
         raise desk.no(f"no step of the last attempt ({last.id}) can be undone", "mend it by hand; " + show)
     return last
