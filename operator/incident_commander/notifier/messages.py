@@ -204,12 +204,13 @@ def _wanted(incident: Incident, entry: TimelineEntry, event: str, act_by: dateti
     if claim is not None and (event == Event.CLAIMED or act_by or entry.phase is Phase.ESCALATED):
         return f"{claim.by} has taken it over; the operator changes nothing."
     if act_by is not None:
-        return f"{waits}Approve or reject until {act_by:%H:%M} UTC; after that nothing is done."
+        caution = f" Caution: {plan.approval_reason}." if plan is not None and plan.approval_reason else ""
+        return f"{waits}Approve or reject until {act_by:%H:%M} UTC; after that nothing is done.{caution}"
     if entry.phase is Phase.ROLLING_BACK:
         return "What was changed could not be taken back in time: look at it."
     if entry.phase is Phase.ESCALATED:
         if entry.outcome is not Outcome.EXPIRED or not incident.status.target:
-            return f"{waits}It is yours: nothing more is done by itself."
+            return f"{waits}It is yours: nothing more is done by itself.{_describe_tripped_breaker(incident)}"
         again = f"kubectl incident trigger {incident.status.target} -n {incident.metadata.namespace}"
         return f"{waits}It is yours: carry the plan out{_typed(plan)}, or be asked again by `{again}`."
     if entry.phase is Phase.RESOLVED:
@@ -219,8 +220,17 @@ def _wanted(incident: Incident, entry: TimelineEntry, event: str, act_by: dateti
     if event == Event.ACTING and plan is not None:
         measured = f"measured for {duration(timedelta(seconds=plan.verification.window_seconds))}"
         undone = ", and undone again if it does not help" if all(step.undo.possible for step in plan.steps) else ""
-        return f"Nothing: this is being done now, then {measured}{undone}."
+        return f"No action needed: the fix is applied now, then {measured}{undone}."
     return "Nothing yet: its cause is being looked for." if event == Event.OPENED else ""
+
+
+def _describe_tripped_breaker(incident: Incident) -> str:
+    """Return a sentence with the reset command if a circuit breaker blocked the fix."""
+    message = incident.status.message
+    if "BreakerTripped" not in message:
+        return ""
+    scope = f" -n {incident.metadata.namespace}" if "NamespaceBreakerTripped" in message else ""
+    return f" A circuit breaker blocked the fix. To reset it: kubectl incident breaker reset{scope} --reason ..."
 
 
 def _typed(plan: Plan | None) -> str:

@@ -300,7 +300,7 @@ def _timeline(incident: Incident, around: Surroundings) -> Iterator[Table]:
         else:
             what = first.message
             for said in (*known, *(row[-1] for row in rows[-1:])):
-                what = what.replace(said, "") if said else what
+                what = what.replace(f" ({said})", "").replace(said, "") if said else what
         since = _since(first.at, began)
         rows.append((when(first.at, began or first.at), since, first.actor, spaced(first.reason), _cut(what)))
     if len(rows) > _MOST_ENTRIES:
