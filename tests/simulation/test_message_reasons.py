@@ -47,3 +47,15 @@ async def test_escalation_names_the_tripped_breaker(key: str, command: str) -> N
 
 async def test_undo_command_explains_an_irreversible_rollback() -> None:
     assert "revisionHistoryLimit is 0" in await run_command(await roll_back_release(0), "undo")
+
+
+async def test_escalation_after_an_undo_has_no_truncated_command() -> None:
+    shop = await roll_back_release(10)
+    (first,) = shop.system.incidents()
+    undo = {"planDigest": first.status.consensus.plan_digest, "requester": "ada"}
+    shop.world.edit(kinds.INCIDENT, "shop", first.metadata.name, spec=first.spec.to_json() | {"undo": undo})
+    await shop.system.engine.run(seconds=300)
+    (second,) = (incident for incident in shop.system.incidents() if incident.key != first.key)
+    advice = second.status.message.partition(" Not proposed: ")[0]
+    assert "ada" in advice
+    assert "…" not in advice

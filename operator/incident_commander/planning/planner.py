@@ -296,6 +296,7 @@ def _mention_reverted_fix(hypothesis: Hypothesis, runbook: Runbook, declined: Se
     reason = next((one.message for one in declined if one.reason == "UndoneByPerson"), "")
     if not reason or any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
         return hypothesis
+    reason = reason.partition(": kubectl ")[0]  # The length limit would truncate the command; `show` prints it.
     remedy = f"The fix is not repeated ({reason}). {hypothesis.facts.get('remedy', '')}".strip()
     return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
 
