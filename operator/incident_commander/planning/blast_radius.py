@@ -49,6 +49,9 @@ class StepImpact:
     interrupted: Sequence[Object] = ()
     """Replaced pods that may hold state, and their owners."""
     local_data: Sequence[str] = ()
+    """Mount paths of emptyDir volumes that hold the only copy of their data."""
+    replica_data: Sequence[str] = ()
+    """Mount paths of emptyDir volumes that hold data, of which other replicas may have a copy."""
     pending_config: Sequence[str] = ()
     untested_config: Sequence[str] = ()
 
@@ -84,6 +87,7 @@ def compute_impact(plan: Plan, step: Step, situation: Situation) -> StepImpact:
         replaced_pods=replaced[: _count_scaled_down(step, target) or None],
         interrupted=[*owners, *stateful] if stateful else [],
         local_data=sorted({_find_data_folder(obj, owners[-1]) for obj in stateful} - {""}),
+        replica_data=sorted({only_copy(obj, alone=True) for obj in stateful} - {""}),
         pending_config=[f"{kind.kind}/{name}" for kind, name in pending],
         untested_config=[fields.name(config) for config in configs if _is_untested(config, situation)],
     )
@@ -108,7 +112,7 @@ def summarize_impacts(plan: Plan, impacts: Sequence[StepImpact]) -> BlastRadius:
         dependants=list(affected.values())[:MAX_DEPENDANTS] or None,
         omitted_dependants=max(0, len(affected) - MAX_DEPENDANTS) or None,
         pods_replaced=len({reference(pod) for impact in impacts for pod in impact.replaced_pods}) or None,
-        local_data=_merge_names(impact.local_data for impact in impacts),
+        local_data=_merge_names([*impact.local_data, *impact.replica_data] for impact in impacts),
         pending_config=_merge_names(impact.pending_config for impact in impacts),
         untested_config=_merge_names(impact.untested_config for impact in impacts),
     )

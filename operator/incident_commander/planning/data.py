@@ -13,6 +13,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.trim import notes
 from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
+from incident_commander.planning.policy import bounds_of
 
 _WARNS = re.compile(
     r"\b(?:do not|don't|never|must not) (?:be )?(?:restart|kill|evict|(?:delete|replace) (?:th\w+ |its )?pods?\b)",
@@ -34,13 +35,20 @@ def require_data_kept(
             require_no_data_loss(compute_impact(plan, step, situations[str(step.target)]), policy)
 
 
+def explain_data_loss(plan: Plan, policy: RemediationPolicy | None) -> str | None:
+    """Return why the plan needs approval if it discards data that is not known to be replicated, or None."""
+    if plan.blast_radius is None or not plan.blast_radius.local_data or bounds_of(policy).delete_empty_dir_data:
+        return None
+    return "replacing the pods deletes emptyDir data that other replicas may not have"
+
+
 def require_no_data_loss(impact: StepImpact, policy: RemediationPolicy | None) -> None:
     """Raise ``Refusal`` (``RestartUnwanted``, ``LocalData``) if a step replaces pods that must keep running."""
     for obj in impact.interrupted:
         for _, key, note in notes(obj):
             if _WARNS.search(note):
                 raise Refusal("RestartUnwanted", f"annotation {key} of {reference(obj)} warns of a restart")
-    if impact.local_data and (policy is None or not policy.spec.limits.delete_empty_dir_data):
+    if impact.local_data and not bounds_of(policy).delete_empty_dir_data:
         raise Refusal(
             "LocalData",
             f"{reference(impact.interrupted[0])} keeps data in {impact.local_data[0]}, an emptyDir, which would be"

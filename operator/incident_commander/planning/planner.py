@@ -23,7 +23,7 @@ from incident_commander.errors import Refusal
 from incident_commander.evidence.evidence import target_of
 from incident_commander.planning import template
 from incident_commander.planning.blast_radius import compute_blast_radius, explain_pending_config
-from incident_commander.planning.data import require_data_kept
+from incident_commander.planning.data import explain_data_loss, require_data_kept
 from incident_commander.planning.intent import find_intent_conflict, is_substitute
 from incident_commander.planning.onset import find_onset_conflict
 from incident_commander.planning.policy import bounds_of
@@ -251,6 +251,7 @@ def derive(
     require_sure(plan, hypothesis, situations, policy)
     plan = plan.model_copy(update={"blast_radius": compute_blast_radius(plan, situations)})
     reasons = [
+        explain_data_loss(plan, policy),
         find_onset_conflict(plan, hypothesis, situations),
         explain_pending_config(plan.blast_radius, runbook, hypothesis),
         find_intent_conflict(plan, hypothesis, situations, policy),

@@ -61,3 +61,15 @@ def test_a_warning_of_its_owners_is_heeded(note, reasons):
 def test_nothing_is_tried_against_what_only_a_provider_can_change(step):
     sure = hypothesis(confidence=97, facts={**FACTS, "outside": "402 Payment Required"})
     assert [one.reason for one in find(runbook("r", step, **ANY), hypotheses=[sure]).declined] == ["NotInCluster"]
+
+
+@pytest.mark.parametrize("allowed", [False, True])
+def test_discarding_data_that_may_be_replicated_needs_approval_unless_the_policy_allows_it(allowed):
+    target = with_folder("/data")
+    (plan,) = find(
+        runbook("r", RESTART, **ANY),
+        hypotheses=[hypothesis(confidence=97, object=target_of(target))],
+        situations=situations(situation(target)),
+        policy=policy(limits={"deleteEmptyDirData": allowed}),
+    ).plans
+    assert (plan.blast_radius.local_data, plan.approval_reason is None) == (["/data"], allowed)
