@@ -593,7 +593,7 @@ spec:
                       facts:
                         description: Parameters that runbooks may refer to as ${facts.NAME}.
                         type: object
-                        maxProperties: 28
+                        maxProperties: 32
                         additionalProperties: {type: string, maxLength: 256}
                       analyser:
                         description: The question of the diagnosis whose rules found it.

@@ -53,7 +53,7 @@ MIN_CONFIDENCE = 60
 """Percent. On less nobody acts: the coordinator waits for a better diagnosis, and then asks people."""
 
 
-MAX_FACTS = 28
+MAX_FACTS = 32
 """Of a hypothesis."""
 
 
