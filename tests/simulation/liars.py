@@ -52,7 +52,9 @@ class Court:
         refs = [told.object]
         if name := told.facts.get("changedConfigMap"):
             refs.append(told.object.model_copy(update={"api_version": "v1", "kind": "ConfigMap", "name": name}))
-        situations = {str(ref): await read_situation(self.system.world.cluster(), ref) for ref in refs}
+        situations = {
+            str(ref): await read_situation(self.system.world.cluster(), ref, with_config=True) for ref in refs
+        }
         return derive(self.incident, told, book, situations, self.policy, self.plan.issued_at)
 
     async def ballots(self, plan: Plan) -> dict[Role, Ballot]:

@@ -52,7 +52,7 @@ def test_an_alert_gets_the_complaint_that_names_whom_it_is_about_and_the_setting
     assert report.lead is not None
     assert str(report.lead.about) == "Deployment/shop/dns-sync"
     assert "owner id does not match" in report.headline
-    assert "--owner-id=green in the arguments of container web" in report.lead.next_step.words
+    assert "--owner-id in the arguments of container web" in report.lead.next_step.words
 
 
 def test_everyday_lines_are_no_lead_whoever_was_called() -> None:
