@@ -11,6 +11,7 @@ from incident_agents.evidence_source import EvidenceSource
 from incident_agents.preflight import RulebookReader
 from incident_agents.resolution.propose import confident, merged, proposal, says_the_same, wanted
 from incident_agents.resolution.vote import vote
+from incident_commander.actions.edits import is_journal_behind
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.incident import Phase
 from incident_commander.api.kinds import RUNBOOK
@@ -18,6 +19,7 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.role import Role
 from incident_commander.api.runbook import Runbook
 from incident_commander.api.statement import MIN_CONFIDENCE, Proposal
+from incident_commander.errors import Unavailable
 from incident_commander.planning.fact_names import unknown_facts
 from incident_commander.planning.intent import add_reported_config_error
 from incident_commander.planning.policy import bounds_of
@@ -27,6 +29,8 @@ from incident_commander.planning.stakes import LEAST
 from incident_commander.planning.step_parameters import wrong_parameters
 from incident_commander.planning.tried import tried_runbooks
 from incident_commander.ports import Cluster
+
+_NEEDS_JOURNAL = ("NothingRemembered", "ChangedByOthers")
 
 _log = structlog.get_logger(__name__)
 
@@ -63,6 +67,9 @@ class ResolutionAgent:
         done = tried_runbooks(status.consensus.history, status.execution.attempts)
         runbooks = await self._runbooks()
         found, book = await self._rules.candidates(incident, hypotheses, runbooks, done, case.now, case.now)
+        lacks_history = any(entry.reason in _NEEDS_JOURNAL for entry in found.declined)
+        if lacks_history and any(is_journal_behind(situation, case.now) for situation in book.situations.values()):
+            raise Unavailable("the change journals have not stored the latest edit yet; planning is retried")
         if hypotheses[0].confidence < MIN_CONFIDENCE and all(plan.only_asks for plan in found.plans[:1]):
             return None  # who is asked about so little would learn nothing; a surer diagnosis may follow
         said = proposal(incident, found, book.passing(found.plans[0]) if found.plans else None)

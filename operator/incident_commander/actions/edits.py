@@ -10,6 +10,7 @@ from incident_commander.actions.authorship import Holder, editors, last_writer
 from incident_commander.actions.fields import ABSENT, read, same
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
+from incident_commander.evidence.authors import last_alteration
 from incident_commander.evidence.content import content
 from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.trim import applied
@@ -19,6 +20,8 @@ RECENT = timedelta(hours=24)
 """What has stood for longer is how people want it."""
 STOOD = timedelta(minutes=10)
 """What stood for less may itself have been a try, or what broke."""
+MAX_JOURNAL_DELAY = timedelta(seconds=40)
+"""On a busy cluster the journals store changes every 30 seconds, and readers cache them for five."""
 
 
 Settings = Callable[[Object], Mapping[str, object]]
@@ -29,6 +32,14 @@ def has_previous_version(situation: Situation) -> bool:
     """Return True if both change journals hold the target before and after its last edit."""
     uid = fields.text(situation.target, "metadata", "uid")
     return sum(version.uid == uid and version.content is not None for version in (situation.versions or ())[:2]) == 2
+
+
+def is_journal_behind(situation: Situation, now: datetime) -> bool:
+    """Return True if the target was edited so recently that the journals have yet to store the edit."""
+    edit = last_alteration(situation.target)
+    if situation.versions is None or edit is None or abs(now - edit.at) >= MAX_JOURNAL_DELAY:
+        return False
+    return not any(version.content == content(version.kind, situation.target) for version in situation.versions[:1])
 
 
 def find_values_before_edit(situation: Situation, settings: Settings) -> dict[str, object]:
