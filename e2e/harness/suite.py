@@ -116,8 +116,20 @@ class Suite:
         result.seconds = time.monotonic() - began
         result.checks = stage.checks
         await self._conclude(stage, result)
+        if not result.failure:
+            await self._delete_workloads(stage.namespace)
         stage.say(f"{result.verdict} after {result.seconds:.0f} s")
         return result
+
+    async def _delete_workloads(self, namespace: str) -> None:
+        """Free the node for later scenarios: together they exceed the kubelet's limit of 110 pods."""
+        for group, resource in (
+            ("api/v1", "services"),
+            ("apis/autoscaling/v2", "horizontalpodautoscalers"),
+            ("apis/batch/v1", "cronjobs"),
+            ("apis/apps/v1", "deployments"),
+        ):
+            await self.api.delete(f"/{group}/namespaces/{namespace}/{resource}")
 
     async def _conclude(self, stage: Stage, result: Result) -> None:
         """Keep what there is; show it when it failed."""
