@@ -5,11 +5,17 @@ from datetime import timedelta
 
 import pytest
 
+from incident_commander.actions.action import Bounds
+from incident_commander.actions.restart_rollout import RestartRollout
 from incident_commander.api import kinds
 from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.meta import TargetRef
+from incident_commander.api.plan import Plan
 from incident_commander.api.policy import Mode
+from incident_commander.evidence.situation import read_situation
 from incident_commander.history.words.plans import plan_rows
 from incident_commander.notifier.messages import notice_of
+from incident_commander.planning.blast_radius import compute_impact
 from incident_rehearsal.behaviour import MIB, Behaviour, Exit
 from incident_rehearsal.objects import kube_time
 from incident_rehearsal.scenarios.scenario import Service
@@ -301,3 +307,20 @@ async def test_an_edit_stays_pending_after_an_aborted_rollout():
     await shop.wait(2000)
     status = await shop.result()
     assert (status.phase, status.plan.blast_radius.pending_config) == (Phase.AWAITING_APPROVAL, ["ConfigMap/settings"])
+
+
+async def test_a_mounted_edit_that_running_pods_reacted_to_is_not_pending():
+    shop = Shop()
+    shop.deploy("web", lambda _: Behaviour(answering=lambda: shop.timeout == "5")).roll_out(**MOUNT)
+    shop.deploy("api").roll_out(**MOUNT)
+    await shop.wait()
+    shop.set_timeout("60")
+    await shop.wait(60)
+    pending, now = {}, shop.world.clock.now()
+    for name in ("web", "api"):
+        ref = TargetRef(api_version="apps/v1", kind="Deployment", namespace="shop", name=name)
+        situation = await read_situation(shop.world.cluster(), ref, with_config=True)
+        step = RestartRollout().plan(situation, {}, bounds=Bounds(), issued_at=now, step_name="restart")
+        plan = Plan(issued_at=now, runbook="r", cause="AppNotAnswering", object=ref, steps=[step], risk=step.risk)
+        pending[name] = compute_impact(plan, step, situation).pending_config
+    assert pending == {"web": [], "api": ["ConfigMap/settings"]}

@@ -34,6 +34,8 @@ from incident_commander.ports import Object
 
 RESTORES_RELEASE = (ActionName.ROLLBACK_ROLLOUT, ActionName.SET_ENV)
 _SELECTOR = "/spec/selector"
+_MAX_VOLUME_SYNC_DELAY = timedelta(minutes=3)
+"""The kubelet's sync period and cache delay, plus a few failed probes."""
 _FIRST_STATUS_DELAY = timedelta(seconds=5)
 """A Ready=False condition set this soon after a pod's start time is the kubelet's initial one."""
 _STABLE_AFTER = timedelta(minutes=2)
@@ -242,8 +244,12 @@ def _is_pending(source: Source, at: datetime, replaced: Sequence[Object], situat
         stale = list(pods_of_revision(newest, stale))
     if not stale:
         return False
-    only_at_start = read_by(pod_spec(situation.target)).get(source)
-    return only_at_start or not any(has_started_since(pod, at) for pod in _running_pods(situation))
+    if read_by(pod_spec(situation.target)).get(source):
+        return True
+    # A mounted file is already in effect if a running pod became unready as the kubelet updated it.
+    unready_since = (readiness_changed_at(pod) for pod in stale if not pods.ready(pod))
+    reloaded = any(since is not None and at <= since <= at + _MAX_VOLUME_SYNC_DELAY for since in unready_since)
+    return not reloaded and not any(has_started_since(pod, at) for pod in _running_pods(situation))
 
 
 def _is_untested(config_map: Object, situation: Situation) -> bool:
