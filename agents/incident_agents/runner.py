@@ -239,7 +239,7 @@ class AgentRunner:
                 _log.debug("Statement does not count", agent=agent.metadata.name, reason=error.reason)
                 continue
             mine = statement.agent == agent.metadata.name and statement.incident_uid == incident.metadata.uid
-            if mine and not incident.outdates(statement.generation):
+            if mine and not incident.outdates(statement.generation, statement.issued_at):
                 opened.append(statement)
         own = next((s for s in opened if s.agent == self._identity.name), None)
         latest = {Role(s.role): s for s in sorted(opened, key=lambda s: s.issued_at)}

@@ -7,6 +7,7 @@ executor, and each agent writes its own two annotations. Admission policies keep
 from __future__ import annotations
 
 import enum
+from datetime import datetime
 from typing import Annotated, Literal
 
 from pydantic import Field
@@ -651,11 +652,13 @@ class Incident(Model):
         """The UID that votes and certificate name: a restored Incident has another one now."""
         return self.metadata.labels.get(LABEL_RESTORED, self.metadata.uid)
 
-    def outdates(self, generation: int) -> bool:
-        """Whether what was said of that generation is older than the diagnosis that is under way: it began anew."""
+    def outdates(self, generation: int, issued_at: datetime | None = None) -> bool:
+        """Return True if a statement predates the current diagnosis, which restarted or waited for a root Incident."""
         begun = find_condition(self.status.conditions, ConditionType.RESOLVED)
         if self.status.phase is not Phase.DIAGNOSING or begun is None:
             return False
+        if self.status.cascade is not None and issued_at is not None and issued_at <= self.status.cascade.since:
+            return True
         return generation < (begun.observed_generation or 0)
 
     def undo_asked(self, attempt: Attempt) -> bool:

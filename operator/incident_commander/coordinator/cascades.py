@@ -93,6 +93,8 @@ def wait_for_root(view: View) -> Transition | None:
         since = waiting.since if waiting is not None else view.now
         target = incident.spec.target_ref
         draft.set(
+            phase=Phase.PENDING,
+            deadline=None,
             target=target.short[:256] if target is not None else "",
             cascade=Cascade(incident=effect.root.key[:256], since=since, message=words),
             message=f"waits for Incident {effect.root.key}, of which it is an effect"[:1024],
@@ -100,6 +102,17 @@ def wait_for_root(view: View) -> Transition | None:
         draft.condition(ConditionType.RESOLVED, False, Reason.EFFECT, words)
         draft.tell(Reason.EFFECT, words)
     return draft.done(requeue_seconds=_LOOK_AGAIN_SECONDS)
+
+
+def may_have_late_root(incident: Incident, transition: Transition) -> bool:
+    """Return True if the first diagnosis ends without a fix, so a root reported meanwhile should be looked for.
+
+    A caller and its dependency often alert within the same second, in either order.
+    """
+    status = incident.status
+    is_first = status.phase is Phase.DIAGNOSING and status.planning_serial == 1 and status.cascade is None
+    has_no_fix = transition.status.phase in (Phase.ESCALATED, Phase.PLANNING)
+    return is_first and has_no_fix and not transition.quarantines
 
 
 def stop_waiting(view: View, draft: Draft) -> None:

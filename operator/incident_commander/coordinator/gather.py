@@ -151,7 +151,7 @@ def _open(
                 raise InvalidStatement("WrongAgent", f"a statement of {statement.agent} stands in its annotation")
             if statement.incident_uid != incident.metadata.uid:
                 raise InvalidStatement("ForeignIncident", f"it is about Incident {statement.incident}")
-            if incident.outdates(statement.generation):
+            if incident.outdates(statement.generation, statement.issued_at):
                 continue
         except InvalidStatement as error:
             invalid.append((name, error.reason, str(error)))

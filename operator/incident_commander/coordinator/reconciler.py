@@ -16,7 +16,7 @@ from incident_commander.api.names import FIELD_MANAGER_COORDINATOR, LABEL_ARCHIV
 from incident_commander.api.role import Role
 from incident_commander.api.statement import Diagnosis
 from incident_commander.coordinator.archiving import Change, change
-from incident_commander.coordinator.cascades import Topologies
+from incident_commander.coordinator.cascades import Topologies, may_have_late_root, read_effect, wait_for_root
 from incident_commander.coordinator.decide import calls_people, decide
 from incident_commander.coordinator.diagnosis_queue import Turns
 from incident_commander.coordinator.failures import Audience, FailureIndex, is_waiting
@@ -103,12 +103,7 @@ class Coordinator:
         unreported = self._unreported.pop(incident.metadata.uid, None)
         if unreported is not None and unreported.stored_in(incident):
             await self._report(unreported)
-        view = await self._view(incident)
-        transition = decide(view)
-        if calls_people(incident, transition):
-            view = await look_again(self._outside, view)
-            transition = decide(view)
-        transition = await apply_shared_fix(self._outside, view, transition)
+        view, transition = await self._decide(await self._view(incident))
         archived = LABEL_ARCHIVED in incident.metadata.labels
         if archived and not transition.status.phase.terminal and await self._brought_back(incident):
             return 0.0
@@ -139,6 +134,20 @@ class Coordinator:
             return None
         await self._report(written)
         return transition.requeue_seconds
+
+    async def _decide(self, view: View) -> tuple[View, Transition]:
+        """Decide the next transition, after the extra reads that may make an escalation unnecessary."""
+        outside, incident = self._outside, view.incident
+        transition = decide(view)
+        if calls_people(incident, transition):
+            view = await look_again(outside, view)
+            transition = decide(view)
+        if may_have_late_root(incident, transition):
+            namespace = outside.settings.operator_namespace
+            effect = await read_effect(outside.cluster, outside.topologies, incident, namespace)
+            if (waiting := wait_for_root(replace(view, effect=effect))) is not None:
+                return view, waiting
+        return view, await apply_shared_fix(outside, view, transition)
 
     def _beside(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:
         """What is written with a decision, and is no part of it."""

@@ -44,7 +44,7 @@ def begin(view: View) -> Transition:
         phase=Phase.DIAGNOSING,
         started_at=view.now,
         deadline=view.after(view.settings.diagnosis_seconds),
-        planning_serial=1,
+        planning_serial=incident.status.planning_serial + 1,
         target=target[:256],
         alert=alert[:256],
         # As of now, for who looks; the round is opened under the policy that there is then.
