@@ -1065,6 +1065,32 @@ spec:
                       description: For people; not part of the digest.
                       type: string
                       maxLength: 8192
+                rejectedPlans:
+                  description: Runbooks that matched the cause but were rejected in the latest planning round.
+                  type: array
+                  maxItems: 8
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: object
+                    x-kubernetes-map-type: atomic
+                    required: [reason, runbook]
+                    properties:
+                      runbook:
+                        description: Name of the Runbook.
+                        type: string
+                        maxLength: 256
+                      reason:
+                        description: CamelCase reason of the guard or precondition that rejected it.
+                        type: string
+                        maxLength: 256
+                      message:
+                        description: Human-readable explanation.
+                        type: string
+                        maxLength: 1024
+                claimedBy:
+                  description: User whose claim the coordinator has acknowledged.
+                  type: string
+                  maxLength: 256
                 consensus:
                   description: The current round of votes, and the ones before.
                   type: object
@@ -1494,6 +1520,10 @@ spec:
                                     metadata.generation right after the write: tells our own change from a later one.
                                   type: integer
                                   format: int64
+                                revertedBy:
+                                  description: Field manager that reverted this step before the operator did.
+                                  type: string
+                                  maxLength: 256
                                 helmRelease:
                                   description: >-
                                     The Helm release whose values this step overrides. Its next upgrade may undo the step.
@@ -1585,6 +1615,10 @@ spec:
                             description: What was found.
                             type: string
                             maxLength: 1024
+                          reason:
+                            description: CamelCase reason, if the check has one.
+                            type: string
+                            maxLength: 256
                     message:
                       description: For people.
                       type: string

@@ -12,7 +12,6 @@ from dataclasses import dataclass, field, fields
 from pathlib import Path
 from typing import Any
 
-from incident_commander.adapters.destinations import BY_FORMAT
 from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.api.plan import ActionName
 from incident_commander.errors import ConfigurationError
@@ -163,7 +162,7 @@ class Settings:
             raise ConfigurationError(
                 f"{PREFIX}GATEWAY_TLS_CERT_FILE and {PREFIX}GATEWAY_TLS_KEY_FILE: one of them is set; set both, or none"
             )
-        shared, notify = one_of("PROMETHEUS_SHARED", "true", "false"), one_of("NOTIFY_FORMAT", *BY_FORMAT)
+        shared, notify = one_of("PROMETHEUS_SHARED", "true", "false"), one_of("NOTIFY_FORMAT", "JSON", "Slack")
         if text("NOTIFY_URL") and text("NOTIFY_URL_FILE"):
             raise ConfigurationError(f"{PREFIX}NOTIFY_URL and {PREFIX}NOTIFY_URL_FILE are both set; set one of them")
         # Those without a default are taken as they are written.

@@ -134,7 +134,7 @@ async def test_a_restriction_on_another_reader_prevents_the_revert(reason):
     shop = Shop()
     RESTRICTIONS[reason](shop, shop.deploy("api", config="settings"))
     await shop.break_web_by_edit()
-    assert reason in (await shop.result()).message
+    assert reason in str((await shop.result()).rejected_plans)
     assert shop.timeout == "5x"
 
 
@@ -201,7 +201,10 @@ async def test_a_rollback_discards_local_data_only_of_pods_that_never_served(rel
     await shop.wait()
     web.roll_out(tag="2", **SPOOL)
     status = await shop.result()
-    assert ("LocalData" in status.message, bool(status.execution.attempts)) == (refused, not refused)
+    assert ("LocalData" in {plan.reason for plan in status.rejected_plans or ()}, bool(status.execution.attempts)) == (
+        refused,
+        not refused,
+    )
 
 
 async def test_a_restart_that_activates_a_staged_edit_needs_approval():

@@ -56,6 +56,6 @@ async def test_escalation_after_an_undo_has_no_truncated_command() -> None:
     shop.world.edit(kinds.INCIDENT, "shop", first.metadata.name, spec=first.spec.to_json() | {"undo": undo})
     await shop.system.engine.run(seconds=300)
     (second,) = (incident for incident in shop.system.incidents() if incident.key != first.key)
-    advice = second.status.message.partition(" Not proposed: ")[0]
+    advice = second.status.message
     assert "ada" in advice
     assert "…" not in advice

@@ -60,8 +60,8 @@ async def test_an_action_that_the_installation_does_not_enable_is_told_to_people
     status = run.incident.status
     assert run.workload_writes() == []
     assert (status.phase, status.consensus.round, status.execution.attempts) == (Phase.ESCALATED, 0, [])
-    assert "the fix is: set resources" in status.message
-    assert "actions.SetResources=true" in status.message
+    assert "the fix is: set resources" in str(status.rejected_plans)
+    assert "actions.SetResources=true" in str(status.rejected_plans)
 
 
 async def test_an_action_that_the_policy_does_not_list_gives_way_to_the_next_candidate() -> None:

@@ -163,7 +163,7 @@ async def test_a_node_that_a_person_uncordons_is_not_cordoned_by_the_next_plan()
     status = (await first_end(system)).status
     assert not dig(world.api.get(kinds.NODE, None, node), "spec", "unschedulable")
     assert status.message.startswith("somebody had changed it back"), status.message
-    assert "UndoneByPerson" in status.message
+    assert "UndoneByPerson" in {plan.reason for plan in status.rejected_plans or ()}
 
 
 async def test_who_has_taken_an_incident_over_is_not_overruled_by_the_next_one() -> None:

@@ -6,7 +6,7 @@ from incident_agents.agent import Case
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.runbook import Runbook
-from incident_commander.api.statement import Diagnosis, Hold, Hypothesis, Proposal
+from incident_commander.api.statement import MAX_REJECTED_PLANS, Diagnosis, Hold, Hypothesis, Proposal, RejectedPlan
 from incident_commander.consensus.canonical import canonical_json
 from incident_commander.guards.guard import GuardVerdict
 from incident_commander.planning.planner import Candidates
@@ -49,12 +49,20 @@ def proposal(incident: Incident, found: Candidates, held: GuardVerdict | None = 
     if held is not None and held.retry_at is not None:
         hold = Hold(guard=held.guard, reason=held.reason, message=held.message[:1024], until=held.retry_at)
     message = found.message
+    rejected = [RejectedPlan(runbook=d.runbook, reason=d.reason, message=d.message[:1024]) for d in found.declined]
     while True:
-        said = Proposal(serial=incident.status.planning_serial, plans=plans, message=message[:1024], hold=hold)
+        said = Proposal(
+            serial=incident.status.planning_serial,
+            plans=plans,
+            message=message[:1024],
+            rejected=rejected[:MAX_REJECTED_PLANS],
+            hold=hold,
+        )
         if not plans or (size := len(canonical_json(said.to_json()))) <= LARGEST_PROPOSAL:
             return said
         left_out = plans.pop()
         if not plans:
+            rejected.insert(0, RejectedPlan(runbook=left_out.runbook, reason="PlanTooLarge"))
             message = (
                 f"{left_out.runbook}: PlanTooLarge (with all that it changes it takes {size:,} bytes, and a statement"
                 f" holds {LARGEST_PROPOSAL:,}; do it by hand: {left_out.summary}); {message}"

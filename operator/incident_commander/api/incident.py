@@ -31,7 +31,15 @@ from incident_commander.api.meta import (
 from incident_commander.api.names import API_VERSION, LABEL_RESTORED
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.plan import MAX_STEPS, ActionName, FieldValue, Operation, Plan, Verb
-from incident_commander.api.statement import Assessment, Decision, Forecast, Hypothesis, Severity
+from incident_commander.api.statement import (
+    MAX_REJECTED_PLANS,
+    Assessment,
+    Decision,
+    Forecast,
+    Hypothesis,
+    RejectedPlan,
+    Severity,
+)
 
 EnvelopeText = Annotated[str, Field(max_length=65536)]
 """A DSSE envelope as JSON text."""
@@ -398,6 +406,8 @@ class StepRecord(Model):
     """resourceVersion that was the precondition of the write."""
     result_generation: Generation | None = None
     """``metadata.generation`` right after the write: tells our own change from a later one."""
+    reverted_by: ShortText | None = None
+    """Field manager that reverted this step before the operator did."""
     helm_release: ShortText | None = None
     """The Helm release whose values this step overrides. Its next upgrade may undo the step."""
 
@@ -474,6 +484,8 @@ class Check(Model):
     """Missing data is Inconclusive, never Pass."""
     message: Text = ""
     """What was found."""
+    reason: ShortText | None = None
+    """CamelCase reason, if the check has one."""
 
 
 class Verification(Model):
@@ -616,6 +628,10 @@ class IncidentStatus(Model):
     """The Runbooks of ``doubts`` that are doubted against a cause of this Incident."""
     plan: Plan | None = None
     """The plan that is voted on, awaits approval, or was carried out."""
+    rejected_plans: Annotated[list[RejectedPlan], Field(max_length=MAX_REJECTED_PLANS)] | None = None
+    """Runbooks that matched the cause but were rejected in the latest planning round."""
+    claimed_by: ShortText | None = None
+    """User whose claim the coordinator has acknowledged."""
     consensus: Consensus = Consensus()
     approval: ApprovalState | None = None
     execution: Execution = Execution()

@@ -161,6 +161,20 @@ class Hold(Model):
     until: Timestamp
 
 
+MAX_REJECTED_PLANS = 8
+
+
+class RejectedPlan(Model):
+    """A Runbook that matched the cause but was not proposed."""
+
+    runbook: ShortText
+    """Name of the Runbook."""
+    reason: ShortText
+    """CamelCase reason of the guard or precondition that rejected it."""
+    message: Text = ""
+    """Human-readable explanation."""
+
+
 class Proposal(Model):
     """Resolution's statement: candidate plans, best first. Empty: ``message`` says why nothing fits."""
 
@@ -169,6 +183,7 @@ class Proposal(Model):
     """Equals ``status.planningSerial``: an older proposal does not count."""
     plans: Annotated[list[Plan], Field(max_length=4)]
     message: Text = ""
+    rejected: Annotated[list[RejectedPlan], Field(max_length=MAX_REJECTED_PLANS)] | None = None
     hold: Hold | None = None
     """What stands in the way of the first plan now."""
 

@@ -114,7 +114,8 @@ def wait_for_turn(view: View) -> Transition:
     """Stay Pending, and say so once; what waits for its root says that."""
     incident, draft = view.incident, Draft(view.incident, view.now)
     created = incident.metadata.creation_timestamp
-    told = incident.status.message == WAITS or incident.status.cascade is not None
+    queued = any(condition.reason == Reason.QUEUED for condition in incident.status.conditions)
+    told = queued or incident.status.cascade is not None
     if not told and created is not None and view.now - created >= WORTH_TELLING:
         draft.set(message=WAITS)
         draft.condition(ConditionType.RESOLVED, False, Reason.QUEUED, WAITS)

@@ -166,4 +166,6 @@ def _changed(result: CheckResult, message: str, for_good: bool = False) -> Obser
 def health_check(health: WorkloadHealth) -> Check:
     """The health check of a workload."""
     result = {True: CheckResult.PASS, False: CheckResult.FAIL, None: CheckResult.INCONCLUSIVE}[health.healthy]
-    return Check(name=WORKLOAD_HEALTHY, result=result, message=f"{health.reason}: {health.message}"[:1024])
+    return Check(
+        name=WORKLOAD_HEALTHY, result=result, reason=health.reason, message=f"{health.reason}: {health.message}"[:1024]
+    )

@@ -15,9 +15,9 @@ async def find_failed_check(cluster: Cluster, metrics: Metrics | None, clock: Cl
     observation = await observe(cluster, metrics, clock, incident, VerificationPlan(), incident.spec.target_ref, None)
     if observation.scaled_to_zero:
         return "the workload is scaled to zero"
-    failures = (check.message for check in observation.checks if check.result is not CheckResult.PASS)
+    failures = (check for check in observation.checks if check.result is not CheckResult.PASS)
     # For a kind without a health check, the alerts are the only evidence.
-    return next((message for message in failures if not message.startswith("KindNotJudged:")), "")
+    return next((check.message for check in failures if check.reason != "KindNotJudged"), "")
 
 
 async def find_scrape_gap(metrics: Metrics | None, incident: Incident) -> str:

@@ -10,8 +10,9 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import StepOutcome
 from incident_commander.api.meta import format_time
 from incident_commander.api.names import FIELD_MANAGER_EXECUTOR
+from incident_commander.api.stored_text import ATTEMPTS_FAILED
 from incident_commander.errors import AlreadyExists
-from incident_commander.guards.breaker import ATTEMPTS_FAILED, scope_key
+from incident_commander.guards.breaker import scope_key
 from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.guards.guard import Breaker, PastAttempt
 from incident_commander.ports import Cluster, PatchType

@@ -64,13 +64,21 @@ async def take_back(cluster: Cluster, clock: Clock, incident: Incident) -> list[
     for index in reversed(_written(attempt)):
         step = attempt.steps[index]
         if rollback := _find_remaining_rollback(taken_back):
-            outcome, reason = StepOutcome.UNDO_FAILED, rollback.reason
+            outcome, reason, reverter = StepOutcome.UNDO_FAILED, rollback.reason, None
             message = f"left unchanged because the rollback of {rollback.target} could not be undone"
         else:
-            outcome, reason, message = await _undo_step(cluster, step, reverted(incident.status.verification, attempt))
+            outcome, reason, message, reverter = await _undo_step(
+                cluster, step, reverted(incident.status.verification, attempt)
+            )
         _log.info(message, incident=incident.key, step=step.name, outcome=outcome.value, reason=reason)
         attempt = record.with_step(
-            attempt, index, outcome=outcome, reason=reason, message=message[:1024], finished_at=clock.now()
+            attempt,
+            index,
+            outcome=outcome,
+            reason=reason,
+            message=message[:1024],
+            reverted_by=reverter,
+            finished_at=clock.now(),
         )
         taken_back.append(attempt.steps[index])
     attempt = _conclude(attempt, clock)
@@ -141,10 +149,16 @@ async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> Non
             return
         if told is None:
             return
-        reason, message = told
+        reason, message, reverter = told
         message += await hand_over(cluster, step, found)
         attempt = record.with_step(
-            attempt, index, outcome=StepOutcome.UNDONE, reason=reason, message=message[:1024], finished_at=clock.now()
+            attempt,
+            index,
+            outcome=StepOutcome.UNDONE,
+            reason=reason,
+            message=message[:1024],
+            reverted_by=reverter,
+            finished_at=clock.now(),
         )
     await journal.store_outcome(
         cluster, incident, record.with_attempt(incident.status.execution, _conclude(attempt, clock))
@@ -174,33 +188,38 @@ def _conclude(attempt: Attempt, clock: Clock) -> Attempt:
     return record.finish(attempt, StepOutcome.UNDONE, "Undone", message, clock.now())
 
 
-def _undone(step: StepRecord, found: Object | None, before_us: bool = False) -> tuple[str, str] | None:
+def _undone(step: StepRecord, found: Object | None, before_us: bool = False) -> tuple[str, str, str | None] | None:
     """As ``is_undone``, and whether somebody did it by hand. ``before_us``: it was so before the undo was asked for.
 
     Who removes a field, as ``kubectl uncordon`` does, leaves no name behind.
     """
     told = is_undone(step, found)
-    if told is None or found is None or step.verb is not Verb.PATCH or not is_target(step, found):
-        return told
+    if told is None:
+        return None
+    if found is None or step.verb is not Verb.PATCH or not is_target(step, found):
+        return *told, None
     nameless = before_us and not last_writer(found, [operation.path for operation in step.operations])[0]
-    by = changed_back_by(step, found) or ("somebody" if nameless else None)
-    return (Reason.CHANGED_BACK, f"{by} had changed it back") if by is not None else told
+    writer = changed_back_by(step, found)
+    if writer is None and not nameless:
+        return *told, None
+    reverter = writer.manager[:256] if writer is not None else "somebody"
+    return Reason.CHANGED_BACK, f"{writer or reverter} had changed it back", reverter
 
 
-async def _undo_step(cluster: Cluster, step: StepRecord, before_us: bool) -> tuple[StepOutcome, str, str]:
+async def _undo_step(cluster: Cluster, step: StepRecord, before_us: bool) -> tuple[StepOutcome, str, str, str | None]:
     try:
         at = shows(step)
         for _ in range(UNDO_TRIES):
             found = await look(cluster, at)
             if (told := _undone(step, found, before_us)) is not None:
-                reason, message = told
-                return StepOutcome.UNDONE, reason, message + await hand_over(cluster, step, found)
+                reason, message, reverter = told
+                return StepOutcome.UNDONE, reason, message + await hand_over(cluster, step, found), reverter
             try:
                 await send(cluster, to_undo(step, found), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
             except (Conflict, NotFound, AlreadyExists):
                 continue
     except Refusal as refusal:
-        return StepOutcome.UNDO_FAILED, refusal.reason, str(refusal)
+        return StepOutcome.UNDO_FAILED, refusal.reason, str(refusal), None
     except (Invalid, Forbidden) as error:
-        return StepOutcome.UNDO_FAILED, error.reason, str(error)
-    return StepOutcome.UNDO_FAILED, "TargetBusy", f"it changed {UNDO_TRIES} times while it was to be undone"
+        return StepOutcome.UNDO_FAILED, error.reason, str(error), None
+    return StepOutcome.UNDO_FAILED, "TargetBusy", f"it changed {UNDO_TRIES} times while it was to be undone", None

@@ -5,18 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import replace
 
+from incident_commander.api.stored_text import strip_incident_names
 from incident_commander.evidence import fields
 from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, allow, deny
-
-ATTEMPTS_FAILED = "attempts failed or were undone"
-"""In the reason for an automatic trip. The names of the Incidents follow it."""
 
 
 def breaker_closed(given: GuardInput) -> GuardVerdict:
     """Waiting does not help: a person looks at what went wrong and closes it."""
     if given.breaker.tripped:
         # The Incidents that tripped it belong to other namespaces, so their names are dropped.
-        why = "".join(given.breaker.reason.partition(ATTEMPTS_FAILED)[:2]) or "no reason was recorded"
+        why = strip_incident_names(given.breaker.reason) or "no reason was recorded"
         return deny("BreakerTripped", f"the circuit breaker is open ({why}); nothing is done until a person closes it")
     for namespace in list_tripped_namespaces(given.breaker):
         if namespace in (given.incident.metadata.namespace, given.step.target.namespace):

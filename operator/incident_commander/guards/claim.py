@@ -12,7 +12,6 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.guards.past_attempts import target_uids
 
-_HAS_IT = " has taken it over"
 _LOOK_AGAIN = timedelta(minutes=1)
 """Nobody knows when it is handed back; the coordinator puts the plan aside within seconds."""
 
@@ -43,10 +42,4 @@ def require_unclaimed(claim: Claim | None) -> None:
 
 def held_by(claim: Claim) -> str:
     """In the words that people read everywhere."""
-    return f"{claim.by}{_HAS_IT}, and nothing is changed until it is handed back"
-
-
-def holder_in(said: str) -> str:
-    """Of whom ``held_by`` said it: once it is handed back, nothing else names them."""
-    who, found, _ = said.partition(_HAS_IT)
-    return who if found else ""
+    return f"{claim.by} has taken it over, and nothing is changed until it is handed back"

@@ -15,6 +15,7 @@ from incident_commander.api.incident import Attempt, StepOutcome
 from incident_commander.api.names import ANNOTATION_ALLOWED_SINCE
 from incident_commander.api.plan import ActionName, Step, Verb
 from incident_commander.api.reasons import Reason
+from incident_commander.api.stored_text import parse_reverter
 from incident_commander.errors import Refusal
 from incident_commander.evidence import fields
 from incident_commander.guards.guard import GuardInput, GuardVerdict, PastAttempt, allow, deny
@@ -68,7 +69,7 @@ def digests(steps: Iterable[Mapping[str, Any]]) -> tuple[str, ...]:
 def by_hand(attempt: Mapping[str, Any]) -> str:
     """Who changed back what the attempt (as JSON) wrote, as it was found when it was to be undone; else empty."""
     steps = (step for step in fields.items(attempt, "steps") if fields.text(step, "reason") == Reason.CHANGED_BACK)
-    return next((fields.text(step, "message").split(" ", 1)[0] or "somebody" for step in steps), "")
+    return next((fields.text(step, "revertedBy") or parse_reverter(fields.text(step, "message")) for step in steps), "")
 
 
 def describe_external_revert(attempt: Attempt) -> str:

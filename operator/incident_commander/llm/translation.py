@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from incident_commander.api.explanation import Translation
 from incident_commander.api.incident import Incident
+from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence import citing
 from incident_commander.llm.facts import UNTRUSTED, as_json
 from incident_commander.llm.inquiry import Around, Inquiry, Taken, concerns_people
@@ -61,7 +62,7 @@ class Gapped:
 def gapped(incident: Incident) -> Gapped:
     """What is to be translated: how it stands, and why."""
     status, names = incident.status, _names(incident)
-    news = status.message.partition(" Not proposed: ")[0]
+    news = strip_rejected_plans(status.message)
     causes = [one.summary for one in status.hypotheses[:1] if one.summary not in news]
     gaps: list[str] = []
 

@@ -17,6 +17,7 @@ from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
+from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence.fields import parse_moment
 from incident_commander.guards.past_attempts import wrote
 from incident_commander.history.audience import redact_for_audience
@@ -29,14 +30,13 @@ from incident_commander.history.words.text import duration
 from incident_commander.notifier.links import links_of
 from incident_commander.notifier.pages import RECOVERED, REMINDER, SILENCED, USER_DECISIONS, page_effect
 from incident_commander.ports import Notice
+from incident_commander.views.blockers import list_blocking_reasons
 
 _EVIDENCE, _CHANGES, _LONGEST = 2, 3, 160
 _NAMED = 8
 """Incidents that a digest names."""
 _OPEN = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER)
 """Events about a plan of which who agreed with it still matters."""
-_NOT_PROPOSED = " Not proposed: "
-"""What follows is for who looks closer: the Incident and its report have it."""
 _TELLING = (CitationKind.LOG, CitationKind.EVENT, CitationKind.METRIC, CitationKind.ALERT)
 """What people understand at a glance; a field of an object comes after these."""
 _BECAME = {
@@ -72,7 +72,7 @@ def notice_of(
     still = next((e for e in reversed(status.timeline) if e.phase is not None), None) == entry
     asked = status.approval.expires_at if status.approval is not None and still else None
     act_by = asked if entry.phase is Phase.AWAITING_APPROVAL else None
-    message = _verdict(incident, entry, (status.message if still else entry.message).partition(_NOT_PROPOSED)[0])
+    message = _verdict(incident, entry, strip_rejected_plans(status.message if still else entry.message))
     problem, at = status.problem or Problem(), entry.at
     if event == RECOVERED:
         message, at = problem.message, problem.recovered_at or now
@@ -226,10 +226,10 @@ def _wanted(incident: Incident, entry: TimelineEntry, event: str, act_by: dateti
 
 def _describe_tripped_breaker(incident: Incident) -> str:
     """Return a sentence with the reset command if a circuit breaker blocked the fix."""
-    message = incident.status.message
-    if "BreakerTripped" not in message:
+    reasons = list_blocking_reasons(incident)
+    if not reasons & {"BreakerTripped", "NamespaceBreakerTripped"}:
         return ""
-    scope = f" -n {incident.metadata.namespace}" if "NamespaceBreakerTripped" in message else ""
+    scope = f" -n {incident.metadata.namespace}" if "NamespaceBreakerTripped" in reasons else ""
     return f" A circuit breaker blocked the fix. To reset it: kubectl incident breaker reset{scope} --reason ..."
 
 

@@ -106,7 +106,8 @@ class TestDeclined:
         board.step()
         board.step(board.diagnosed(), board.proposed(a_plan("ask", a_step(ActionName.ESCALATE))))
         assert board.status.phase is Phase.ESCALATED
-        assert board.status.message == "Escalate of web. Not proposed: none fits"
+        assert board.status.message == "Escalate of web"
+        assert any("none fits" in condition.message for condition in board.status.conditions)
 
     def test_nothing_left_to_propose_is_escalated_with_the_reason(self) -> None:
         board = Board()

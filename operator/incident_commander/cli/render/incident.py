@@ -23,6 +23,7 @@ from incident_commander.api.incident import (
 )
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import CitationKind, Hypothesis, Severity
+from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.cli.render.changes import in_a_line
 from incident_commander.cli.render.details import details
 from incident_commander.cli.render.text import duration, folded, moment, safe, styled
@@ -33,6 +34,7 @@ from incident_commander.history.words.seen_before import seen_before
 from incident_commander.history.words.story import opened_at
 from incident_commander.ports import Similar
 from incident_commander.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE
+from incident_commander.views.blockers import list_rejected_plans
 
 SEVERITY_STYLE = {Severity.CRITICAL: "bold red", Severity.WARNING: "yellow", Severity.INFO: "blue"}
 _GOOD = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED, Outcome.RECOMMENDED})
@@ -100,7 +102,7 @@ def incident_page(
     if message := status.message if wide else without_repeats(status.message, incident):
         parts.append(styled(message, limit=2000 if wide else _LONG))
     rows = [
-        *cause_rows(status.hypotheses, status.message),
+        *cause_rows(status.hypotheses, status.message, status.plan),
         *_explained(status.explanation, program),
         *_rows(incident, now, effects),
         *_changed(incident, changed, program, wide),
@@ -123,13 +125,14 @@ def table_of(rows: Sequence[Row]) -> Table:
     return table
 
 
-def cause_rows(hypotheses: Sequence[Hypothesis], said: str = "") -> Iterator[Row]:
+def cause_rows(hypotheses: Sequence[Hypothesis], said: str = "", plan: Plan | None = None) -> Iterator[Row]:
     """The first cause, and what the program itself says of it. Not what is ``said`` already."""
     if not hypotheses:
         yield "Cause", "none was named"
         return
     first = hypotheses[0]
-    summary = "" if first.summary and first.summary in said.partition(" → ")[2] else first.summary
+    shown_with_plan = plan is not None and any(first.summary in text for _, text in plan_rows(plan))
+    summary = "" if shown_with_plan else first.summary
     yield "Cause", f"{summary} ({first.cause}, {first.confidence}%)".strip()
     words = next((gist(c.value) for c in first.evidence if c.kind is CitationKind.LOG), "")
     if words and words not in f"{first.summary} {said}":
@@ -219,6 +222,8 @@ def _more(incident: Incident) -> Iterator[Row]:
     status, reported = incident.status, incident.spec.description
     if reported:
         yield "Reported", reported.split("\n", 1)[0]
+    for index, plan in enumerate(list_rejected_plans(incident)):
+        yield "" if index else "Not proposed", f"{plan.runbook}: {plan.reason} ({plan.message})"
     if status.story and not status.phase.terminal:
         yield "Story", status.story.split("\n", 1)[0]
 
@@ -237,7 +242,7 @@ def _progress(incident: Incident) -> Iterator[Row]:
     status = incident.status
     refused = next((guard for guard in status.execution.guards if not guard.allowed), None)
     if status.phase is Phase.EXECUTING and (attempt := _under_way(incident)) is not None:
-        yield "Waiting", attempt.message.removeprefix("waiting ")
+        yield "Progress", attempt.message
     elif status.execution.waiting_until is not None and refused is not None:
         yield "Waiting", refused.message
     if status.phase is Phase.VERIFYING and status.plan is not None and status.verification is not None:
@@ -259,7 +264,7 @@ def _under_way(incident: Incident) -> Attempt | None:
 def without_repeats(message: str, incident: Incident) -> str:
     """The message without what stands below it, names of checks, and what else was considered."""
     plan, hypotheses, measured = incident.status.plan, incident.status.hypotheses, incident.status.verification
-    message = message.partition(" Not proposed: ")[0]
+    message = strip_rejected_plans(message)
     for check in measured.checks if measured is not None else ():
         message = message.replace(f"{check.name}: ", "")
     said = [plan.summary, *(step.summary for step in plan.steps if step.undo.possible)] if plan is not None else []

@@ -22,6 +22,7 @@ from incident_commander.guards.permission import allowing
 from incident_commander.guards.undone_by_person import REASON as UNDONE_BY_PERSON
 from incident_commander.history.reports.verdicts import standing, taken_back
 from incident_commander.history.words.commands import in_a_sentence
+from incident_commander.views.blockers import list_blocking_reasons
 
 _MORE = (Mode.OBSERVE, Mode.APPROVE, Mode.AUTO)
 """Each allows more than the one before."""
@@ -140,16 +141,15 @@ def _again(incident: Incident, program: str) -> str:
 
 def _in_the_way(incident: Incident, program: str) -> str:
     """What kept plans from being carried out and only a person can clear, with the command; empty otherwise."""
-    status, ref = incident.status, incident.spec.target_ref
-    said = " ".join((status.message, *(entry.message for entry in status.timeline)))
-    if "NamespaceBreakerTripped" in said:
+    ref, reasons = incident.spec.target_ref, list_blocking_reasons(incident)
+    if "NamespaceBreakerTripped" in reasons:
         reset = f"{program} breaker reset -n {incident.metadata.namespace} --reason ..."
         return f"; fixes in this namespace are stopped until its circuit breaker is reset: `{reset}`"
-    if "BreakerTripped" in said:
+    if "BreakerTripped" in reasons:
         return f"; nothing is carried out until the circuit breaker is closed: `{program} breaker reset --reason ...`"
-    if UNDONE_BY_PERSON in said and ref is not None:
+    if UNDONE_BY_PERSON in reasons and ref is not None:
         return f"; somebody took such a change back: `{allowing(ref)}` lets it be made again"
-    if "NotOptedIn" in said and ref is not None:
+    if "NotOptedIn" in reasons and ref is not None:
         where = f" -n {ref.namespace}" if ref.namespace else ""
         label = f"kubectl label {ref.kind.lower()} {ref.name}{where} {LABEL_MANAGED}=true"
         return f"; its target is not opted in: `{label}` lets the next plan be carried out"

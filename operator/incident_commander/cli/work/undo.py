@@ -105,8 +105,7 @@ def _broken_then(incident: Incident, attempt: Attempt) -> Iterator[str]:
         return
     cause = status.plan.cause if status.plan is not None and status.plan.digest == attempt.plan_digest else None
     found = next((one for one in status.hypotheses if one.cause is cause), status.hypotheses[0])
-    what, *_ = found.summary.split("; ")  # what else was seen is in the diagnosis
-    yield f"this brings back what was broken at the time: {what} ({found.cause}, {found.confidence}%)"
+    yield f"this brings back what was broken at the time: {found.summary} ({found.cause}, {found.confidence}%)"
 
 
 async def _failed_with_it(desk: Desk, incident: Incident, operator_namespace: str) -> tuple[int | None, str | None]:

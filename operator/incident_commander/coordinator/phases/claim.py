@@ -6,12 +6,13 @@ from incident_commander.api.conditions import ConditionType, find_condition
 from incident_commander.api.incident import Phase
 from incident_commander.api.plan import Plan
 from incident_commander.api.reasons import Reason
+from incident_commander.api.stored_text import parse_claimant
 from incident_commander.coordinator.phases.execution import current_attempt
 from incident_commander.coordinator.phases.outcome import ask_again
 from incident_commander.coordinator.phases.vote import put_aside
 from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
-from incident_commander.guards.claim import held_by, holder_in
+from incident_commander.guards.claim import held_by
 
 _AGREEING = frozenset({Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING})
 
@@ -24,15 +25,18 @@ def note(view: View) -> Transition | None:
     """
     incident, phase = view.incident, view.incident.status.phase
     claim, known = incident.spec.claim, find_condition(incident.status.conditions, ConditionType.CLAIMED)
-    before = known.message if known is not None and known.status == "True" else ""
-    said = held_by(claim)[:1024] if claim is not None else ""
-    if said == before:
+    claimed = known.message if known is not None and known.status == "True" else ""
+    previous = incident.status.claimed_by or parse_claimant(claimed) or "the claimant"
+    claimant = claim.by if claim is not None else None
+    # Comparing the message too prevents a write loop if an outdated CRD prunes claimedBy.
+    if claimed == (held_by(claim)[:1024] if claim is not None else "") or claimant == previous:
         return None
-    draft = Draft(incident, view.now)
-    if not said:
-        message = f"{holder_in(before)} handed it back"  # admission lets nobody else do so
+    draft = Draft(incident, view.now).set(claimed_by=claimant)
+    if claim is None:
+        message = f"{previous} handed it back"  # admission lets nobody else do so
         draft.condition(ConditionType.CLAIMED, False, Reason.RELEASED, message).tell(Reason.RELEASED, message)
         return ask_again(view, draft, Reason.RELEASED, message) if phase is Phase.PLANNING else draft.done(0.0)
+    said = held_by(claim)[:1024]
     draft.condition(ConditionType.CLAIMED, True, Reason.CLAIMED, said).tell(Reason.CLAIMED, said)
     begun = phase is Phase.EXECUTING and current_attempt(incident) is not None
     if phase in _AGREEING and not begun:

@@ -174,6 +174,8 @@ def _plan(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
         message = f"no valid proposal within {view.settings.planning_seconds} s{_why(view, Role.RESOLUTION)}"
         draft.condition(ConditionType.PLANNED, False, Reason.PROPOSAL_TIMED_OUT, message)
         return escalate(draft, Reason.PROPOSAL_TIMED_OUT, message)
+    if proposal.rejected != incident.status.rejected_plans:
+        draft.set(rejected_plans=proposal.rejected)
     plans = [plan for plan in proposal.plans if acceptable(plan, incident)]
     if not plans:
         message = proposal.message or "no runbook fits this cause and target"

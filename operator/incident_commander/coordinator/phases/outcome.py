@@ -66,12 +66,11 @@ def escalate_as_planned(draft: Draft, plan: Plan, declined: str, *, after: str =
     """
     incident, draft.actor = draft.incident, "coordinator"
     message = plan.steps[0].summary or plan.summary
-    if declined:
-        message = f"{message.rstrip('.')}. Not proposed: {declined}"
+    detail = f"{message.rstrip('.')}. Not proposed: {declined}" if declined else message
     if incident.status.consensus.certificate is None:
         # What was carried out stays verifiable: nothing but another plan to carry out takes its place.
         draft.set(plan=plan, action=plan.steps[0].action.value)
-    draft.condition(ConditionType.PLANNED, True, Reason.ESCALATION_PLANNED, message)
+    draft.condition(ConditionType.PLANNED, True, Reason.ESCALATION_PLANNED, detail)
     return escalate(draft, Reason.ESCALATION_PLANNED, f"{after}. {message}" if after else message)
 
 

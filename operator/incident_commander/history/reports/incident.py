@@ -23,6 +23,7 @@ from incident_commander.api.incident import (
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
+from incident_commander.api.stored_text import strip_rejected_plans
 from incident_commander.evidence.authors import tool
 from incident_commander.evidence.edited import Edited
 from incident_commander.evidence.series import without_plot
@@ -76,7 +77,6 @@ _AT_ONCE = timedelta(minutes=1)
 _WITHOUT_FIELDS = frozenset({"Created", "Deleted"})
 _RECOMMENDED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
 _NOT_CARRIED_OUT = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED})
-_NOT_PROPOSED = " Not proposed: "
 
 
 def incident_report(
@@ -190,7 +190,7 @@ def _left(incident: Incident) -> str:
     status = incident.status
     if status.outcome is Outcome.EXPIRED:
         return "Decide about what was recommended, or mend it in another way."
-    told = status.message.partition(_NOT_PROPOSED)[0]
+    told = strip_rejected_plans(status.message)
     for known in status.hypotheses[:1]:
         told = told.replace(f": {known.summary}", "") if known.summary else told
     return told

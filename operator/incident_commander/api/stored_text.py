@@ -1,0 +1,44 @@
+"""Fallback parsers for objects stored before their facts had typed fields.
+
+The strings here are frozen: they match stored text, whatever the current wording is.
+"""
+
+from __future__ import annotations
+
+import re
+
+from incident_commander.api.statement import RejectedPlan
+
+ATTEMPTS_FAILED = "attempts failed or were undone"
+"""Marks an automatic trip in the breaker ConfigMap's reason. The names of the Incidents follow it."""
+
+_REJECTED_PLAN = re.compile(r"([a-z0-9.-]{1,253}): ([A-Z]\w{1,255}) \((.*?)(?:\); (?=[a-z0-9.-]+: [A-Z]\w+ \()|\)?$)")
+
+
+def strip_rejected_plans(message: str) -> str:
+    """Remove the list of rejected plans from the end of an escalation message."""
+    return message.partition(" Not proposed: ")[0]
+
+
+def parse_rejected_plans(message: str) -> list[RejectedPlan]:
+    """Parse a list in the form ``runbook: Reason (message); ...``, which may be truncated."""
+    return [
+        RejectedPlan(runbook=runbook, reason=reason, message=detail)
+        for runbook, reason, detail in _REJECTED_PLAN.findall(message)
+    ]
+
+
+def parse_claimant(said: str) -> str:
+    """Return the user named in a Claimed condition's message, or an empty string."""
+    user, separator, _ = said.partition(" has taken it over")
+    return user if separator else ""
+
+
+def parse_reverter(message: str) -> str:
+    """Return the field manager named in the message of a step with reason ChangedBack."""
+    return message.split(" ", 1)[0] or "another client"
+
+
+def strip_incident_names(breaker_reason: str) -> str:
+    """Remove the names of the failed Incidents from the reason for an automatic breaker trip."""
+    return "".join(breaker_reason.partition(ATTEMPTS_FAILED)[:2])

@@ -1,0 +1,42 @@
+"""Typed fields are used where present; Incidents stored without them fall back to their text."""
+
+from __future__ import annotations
+
+import pytest
+
+from incident_commander.api import stored_text
+from incident_commander.api.incident import Incident, IncidentStatus
+from incident_commander.guards.undone_by_person import by_hand
+from incident_commander.views.blockers import list_blocking_reasons, list_rejected_plans
+
+OLD = (
+    "Look at web. Not proposed: restart: BreakerTripped (the circuit breaker is open (by hand); nothing is done); "
+    "roll-back: NotOptedIn (it lacks the la"
+)
+
+
+def test_rejected_plans_are_parsed_from_a_truncated_stored_message() -> None:
+    plans = list_rejected_plans(Incident(status=IncidentStatus(message=OLD)))
+    assert [(plan.runbook, plan.reason, plan.message) for plan in plans] == [
+        ("restart", "BreakerTripped", "the circuit breaker is open (by hand); nothing is done"),
+        ("roll-back", "NotOptedIn", "it lacks the la"),
+    ]
+    assert stored_text.strip_rejected_plans(OLD) == "Look at web."
+
+
+def test_text_is_ignored_when_the_typed_field_is_set() -> None:
+    assert list_blocking_reasons(Incident(status=IncidentStatus(message=OLD, rejected_plans=[]))) == set()
+
+
+@pytest.mark.parametrize("step", [{"message": "helm had changed it back"}, {"message": "x", "revertedBy": "helm"}])
+def test_the_reverting_client_is_read_from_either_form(step: dict[str, str]) -> None:
+    assert by_hand({"steps": [{"reason": "ChangedBack", **step}]}) == "helm"
+
+
+def test_the_claimant_is_parsed_from_a_stored_condition() -> None:
+    assert stored_text.parse_claimant("ann has taken it over, and nothing is changed until it is handed back") == "ann"
+
+
+def test_incident_names_are_removed_from_a_stored_breaker_reason() -> None:
+    reason = "3 of the last 5 attempts failed or were undone"
+    assert stored_text.strip_incident_names(f"{reason}: shop/web (Undone)") == reason
