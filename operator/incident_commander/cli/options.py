@@ -3,18 +3,13 @@
 from __future__ import annotations
 
 import enum
-import functools
 import inspect
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, TypeVar
+from typing import Annotated, Any, TypeVar
 
 import typer
-
-if TYPE_CHECKING:
-    from incident_commander.cli.work.failure import ExitCode
-    from incident_commander.cli.work.session import Desk
 
 
 class Output(enum.StrEnum):
@@ -34,9 +29,31 @@ class PageOutput(enum.StrEnum):
     YAML = "yaml"
 
 
+class Format(enum.StrEnum):
+    """``-o``."""
+
+    MARKDOWN = "markdown"
+    HTML = "html"
+    PDF = "pdf"
+
+
+class Drawing(enum.StrEnum):
+    """``--graph``."""
+
+    MERMAID = "mermaid"
+    DOT = "dot"
+
+
+class Form(enum.StrEnum):
+    """``-o``."""
+
+    TEXT = "text"
+    WIDE = "wide"
+    JSON = "json"
+    MARKDOWN = "markdown"
+
+
 _Command = TypeVar("_Command", bound=Callable[..., Any])
-Work = Callable[["Desk"], Awaitable["ExitCode | None"]]
-"""What a command does on a cluster."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,29 +72,6 @@ def taking(command: Callable[..., None], parameters: Iterable[inspect.Parameter]
     command.__signature__ = inspect.Signature([*parameters])  # type: ignore[attr-defined]
     command.__annotations__ = {}
     return command
-
-
-def on_cluster(command: Callable[..., Work], *, unless: str = "") -> Callable[..., None]:
-    """The command carried out on a cluster, which its last options name. Its own may name a namespace, or all.
-
-    ``unless``: an option that names another place, so that no API server is needed.
-    """
-
-    def carried_out(
-        ctx: typer.Context, kubeconfig: KubeconfigOption = None, context: ContextOption = None, **given: Any
-    ) -> None:
-        from incident_commander.cli.work.session import carry_out
-
-        named = given.get("namespace")
-        namespace = next(iter(named), None) if isinstance(named, list) else named
-        connected = given.get(unless) is None
-        where = Where(kubeconfig, context, namespace, given.get("all_namespaces", False), connected)
-        carry_out(ctx, where, command(**given, **({"ctx": ctx} if "ctx" in own else {})))
-
-    shared, own = (dict(inspect.signature(one, eval_str=True).parameters) for one in (carried_out, command))
-    del shared["given"]
-    first = shared.pop("ctx")
-    return taking(functools.wraps(command)(carried_out), ({"ctx": first} | own | shared).values())
 
 
 def group(help_: str | None = None) -> typer.Typer:

@@ -13,6 +13,7 @@ from incident_commander.api.impact import Impact
 from incident_commander.api.incident import Incident, Outcome, Phase, StepOutcome, TimelineEntry
 from incident_commander.api.names import ANNOTATION_RESTARTED_AT
 from incident_commander.api.notification_policy import NotificationEvent as Event
+from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.api.paging import PageState, Problem
 from incident_commander.api.plan import ActionName, Plan
 from incident_commander.api.reasons import Reason
@@ -44,14 +45,6 @@ _BECAME = {
     StepOutcome.UNDONE: "(tried, and undone) ",
     StepOutcome.REFUSED: "(not done) ",
     StepOutcome.FAILED: "(failed) ",
-}
-_ENDS: Mapping[Outcome, str] = {
-    Outcome.REMEDIATED: "Mended, and measured to be well.",
-    Outcome.PREVENTED: "Prevented before anything fired.",
-    Outcome.SELF_HEALED: "Well again by itself; nothing was changed.",
-    Outcome.REJECTED: "The plan was rejected; nothing was changed.",
-    Outcome.ROLLED_BACK: "What was changed is as it was before.",
-    Outcome.EXPIRED: "Nobody decided in time; nothing was changed.",
 }
 
 
@@ -180,10 +173,15 @@ def _verdict(incident: Incident, entry: TimelineEntry, said: str) -> str:
     cause = incident.status.hypotheses[0].summary if incident.status.hypotheses else ""
     if entry.outcome is Outcome.INCONCLUSIVE or entry.reason == Reason.SHARED_FIX:
         return said
-    if entry.outcome is not None and entry.outcome in _ENDS and entry.phase is not Phase.ESCALATED:
+    if (
+        entry.outcome is not None
+        and entry.outcome not in (Outcome.RECOMMENDED, Outcome.ESCALATED)
+        and entry.phase is not Phase.ESCALATED
+    ):
         if entry.outcome in (Outcome.SELF_HEALED, Outcome.REJECTED) and _has_written(incident):
             return said
-        return " ".join(filter(None, [_ENDS[entry.outcome], cause and f"It was: {cause}"]))
+        result = OUTCOMES[entry.outcome].describe(changed=_has_written(incident))
+        return " ".join(filter(None, [f"{result}.", cause and f"It was: {cause}"]))
     if entry.phase is Phase.ESCALATED:
         return f"{said}. It is: {cause}" if cause and cause not in said and entry.outcome is Outcome.EXPIRED else said
     return said if entry.phase is None else cause or said

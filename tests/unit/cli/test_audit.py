@@ -167,7 +167,7 @@ def test_nobody_acts_on_what_was_restored(record: Path) -> None:
     known = known_incident(restored)
     assert not any((known.open, known.handed_over, known.goes_on, known.listens))
     ran = new.run("undo", "web-crash", "-n", "shop", "--yes")
-    assert (ran.code, "a cluster that was lost" in words(ran.err)) == (1, True)
+    assert (ran.code, "restored from an audit log" in words(ran.err)) == (1, True)
 
 
 def test_retention_counts_from_the_day_of_the_restore(record: Path) -> None:

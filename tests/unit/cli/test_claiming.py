@@ -31,11 +31,11 @@ class TestClaim:
     @pytest.mark.parametrize(
         ("found", "follows"),
         [
-            (incident(), "goes on to diagnose and to propose, and changes nothing"),
-            (incident(Phase.EXECUTING, execution=applied(StepOutcome.INTENDED)), "what is half done is taken back"),
-            (incident(Phase.VERIFYING, execution=applied()), "stays in place, and is measured"),
-            (incident(Phase.ROLLING_BACK, execution=applied()), "or that has begun, is finished"),
-            (incident(Phase.ESCALATED), "others see that you see to it"),
+            (incident(), "propose fixes, but changes nothing"),
+            (incident(Phase.EXECUTING, execution=applied(StepOutcome.INTENDED)), "partial changes are undone"),
+            (incident(Phase.VERIFYING, execution=applied()), "stays in place, and verification continues"),
+            (incident(Phase.ROLLING_BACK, execution=applied()), "has started will finish"),
+            (incident(Phase.ESCALATED), "you are handling it"),
         ],
     )
     def test_is_written_under_ones_own_name_and_says_what_follows(self, found: Incident, follows: str) -> None:
@@ -50,20 +50,20 @@ class TestClaim:
         stage = Stage.of(incident(Phase.RESOLVED, outcome=Outcome.REMEDIATED))
         ran = stage.run("claim", "web-crash")
         assert (ran.code, stage.cluster.patches) == (1, [])
-        assert "it has ended: Remediated" in words(ran.err)
+        assert "has ended: Remediated" in words(ran.err)
 
     @pytest.mark.parametrize("answer", ["y\n", "n\n"])
     def test_from_another_is_asked_about(self, answer: str) -> None:
         stage = Stage.of(held("bob@example.com"))
         ran = stage.run("claim", "web-crash", answer=answer)
-        assert "bob@example.com has had it for 5m" in words(ran.err)
+        assert "bob@example.com claimed it 5m" in words(ran.err)
         assert bool(stage.cluster.patches) == (answer == "y\n")
 
     def test_twice_is_said(self) -> None:
         stage = Stage.of(held("jane@example.com"))
         ran = stage.run("claim", "web-crash")
         assert (ran.code, stage.cluster.patches) == (1, [])
-        assert "you did 5m" in words(ran.err)
+        assert "already claimed the Incident 5m" in words(ran.err)
 
 
 class TestRelease:
@@ -71,16 +71,16 @@ class TestRelease:
         stage = Stage.of(held("jane@example.com"))
         ran = stage.run("claim", "web-crash", "--release")
         assert (ran.code, written(stage)) == (0, {"claim": None})
-        assert "asks for a new plan" in words(ran.out)
+        assert "requests a new plan" in words(ran.out)
 
     @pytest.mark.parametrize(
         ("phase", "follows"),
         [
-            (Phase.DIAGNOSING, "goes on to diagnose"),
-            (Phase.VERIFYING, "is measured to its end, and taken back if it does not help"),
-            (Phase.ROLLING_BACK, "is being taken back"),
-            (Phase.EXECUTING, "is finished and measured, or taken back"),
-            (Phase.ESCALATED, "stays with them"),
+            (Phase.DIAGNOSING, "continues the diagnosis"),
+            (Phase.VERIFYING, "undone if it fails"),
+            (Phase.ROLLING_BACK, "undo in progress continues"),
+            (Phase.EXECUTING, "finished and verified, or undone"),
+            (Phase.ESCALATED, "remains escalated"),
         ],
     )
     def test_promises_no_plan_where_none_will_come(self, phase: Phase, follows: str) -> None:
@@ -91,8 +91,8 @@ class TestRelease:
     @pytest.mark.parametrize(
         ("found", "said"),
         [
-            (incident(), "nobody has taken it over"),
-            (held("bob@example.com"), "bob@example.com has taken it over, not you"),
+            (incident(), "is not claimed"),
+            (held("bob@example.com"), "claimed by bob@example.com, not you"),
         ],
     )
     def test_of_what_one_does_not_have_is_refused(self, found: Incident, said: str) -> None:
@@ -141,10 +141,10 @@ class TestLooking:
         stage = Stage.of(held("bob@example.com", Phase.AWAITING_APPROVAL))
         ran = stage.run("approve", "web-crash", "--yes")
         assert (ran.code, stage.cluster.patches) == (1, [])
-        assert "bob@example.com has taken it over" in words(ran.err)
+        assert "claimed by bob@example.com" in words(ran.err)
 
     def test_of_what_is_with_people_no_plan_is_promised(self) -> None:
         ran = Stage.of(held("bob@example.com", Phase.ESCALATED)).run("approve", "web-crash", "--yes")
         assert ran.code == 1
-        assert "it is in phase Escalated" in words(ran.err)
+        assert "is in phase Escalated" in words(ran.err)
         assert "is asked for" not in words(ran.err)

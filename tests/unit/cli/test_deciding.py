@@ -47,7 +47,7 @@ class TestApprove:
         assert (ran.code, stage.cluster.patches) == (1, [])
         assert "nothing was written" in words(ran.err)
 
-    @pytest.mark.parametrize(("uid", "said"), [(None, "was deleted meanwhile"), ("another", "was replaced")])
+    @pytest.mark.parametrize(("uid", "said"), [(None, "was deleted"), ("another", "was replaced")])
     def test_a_target_that_is_gone_is_said_before_anybody_is_asked(self, uid: str | None, said: str) -> None:
         stage = Stage.of(incident())
         key = ("deployments.apps", "shop", "web")
@@ -71,7 +71,7 @@ class TestApprove:
         stage.cluster.put(kinds.REMEDIATION_POLICY, policy.to_json())
         ran = stage.run("approve", "web-crash", answer="y\n")
         assert (ran.code, stage.cluster.patches) == (1, [])
-        assert "it would be refused by guard" in words(ran.err)
+        assert "would be refused by guard" in words(ran.err)
         assert "Approve this plan" not in ran.err
 
     def test_a_plan_that_is_out_of_date_is_said_before_anybody_is_asked(self) -> None:
@@ -117,7 +117,7 @@ class TestApprove:
         stage = Stage.of(incident(of=forged))
         ran = stage.run("approve", "web-crash", "--yes")
         assert (ran.code, stage.cluster.patches) == (1, [])
-        assert "changed it after the vote" in words(ran.err)
+        assert "modified after the vote" in words(ran.err)
 
     def test_a_plan_that_no_quorum_stands_behind_is_refused(self) -> None:
         for broken in (
@@ -155,7 +155,7 @@ class TestApprove:
         stage.now = NOW + timedelta(minutes=15)
         ran = stage.run("approve", "web-crash", "--yes")
         assert (ran.code, stage.cluster.patches) == (1, [])
-        assert "ran out at 2026-03-01 12:15:00Z" in words(ran.err)
+        assert "expired at 2026-03-01 12:15:00Z" in words(ran.err)
 
     def test_what_is_decided_is_not_decided_again(self) -> None:
         base = incident()
@@ -163,7 +163,7 @@ class TestApprove:
         stage = Stage.of(base.model_copy(update={"spec": base.spec.model_copy(update={"approval": decided})}))
         ran = stage.run("approve", "web-crash", "--yes")
         assert (ran.code, stage.cluster.patches) == (1, [])
-        assert "bob decided already: Reject" in words(ran.err)
+        assert "bob already decided: Reject" in words(ran.err)
 
     def test_a_refusal_by_admission_is_told(self) -> None:
         stage = Stage.of(incident())
@@ -172,7 +172,7 @@ class TestApprove:
         )
         ran = stage.run("approve", "web-crash", "--yes")
         assert ran.code == 4
-        assert "cannot write spec.approval of Incident shop/web-crash" in words(ran.err)
+        assert "cannot approve Incident shop/web-crash" in words(ran.err)
         assert "approver must be the user" in words(ran.err)
 
 
@@ -194,7 +194,7 @@ def test_a_hostile_user_name_stays_text() -> None:
     assert not {"\x1b", "\x9b", "\x07", "\r", "\u202e"} & set(out)
 
 
-@pytest.mark.parametrize(("phase", "said"), [(Phase.VOTING, "says what it waits for"), (Phase.CLOSED, "how it ended")])
+@pytest.mark.parametrize(("phase", "said"), [(Phase.VOTING, "in phase Voting"), (Phase.CLOSED, "in phase Closed")])
 def test_where_nothing_is_to_be_decided_it_says_what_show_would_tell(phase: Phase, said: str) -> None:
     ran = Stage.of(incident(phase)).run("approve", "web-crash")
     assert ran.code == 1

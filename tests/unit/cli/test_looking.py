@@ -123,7 +123,7 @@ class TestShow:
             .model_copy(update={"reason": "DisruptionBudgetSpent", "message": said})
         )
         of = incident(Phase.EXECUTING, execution=Execution(attempts=[waiting]))
-        assert f"Waiting {said.removeprefix('waiting ')}" in words(Stage.of(of).run("show", "web-crash").out)
+        assert f"Progress {said}" in words(Stage.of(of).run("show", "web-crash").out)
         assert f"DisruptionBudgetSpent: {said}" in words(Stage.of(of).run("show", "web-crash", "-o", "wide").out)
         ended = incident(Phase.VERIFYING, execution=Execution(attempts=[waiting]))
         assert "Waiting" not in Stage.of(ended).run("show", "web-crash").out

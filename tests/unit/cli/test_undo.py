@@ -56,9 +56,9 @@ def test_another_digest_is_refused() -> None:
 @pytest.mark.parametrize(
     ("make", "said"),
     [
-        (lambda: incident(Phase.CLOSED), "nothing was carried out"),
+        (lambda: incident(Phase.CLOSED), "no fix was applied"),
         (lambda: incident(Phase.ESCALATED, execution=applied(StepOutcome.UNDONE)), "ended as Undone"),
-        (lambda: incident(Phase.ROLLING_BACK, execution=applied()), "being undone already"),
+        (lambda: incident(Phase.ROLLING_BACK, execution=applied()), "already being undone"),
         (lambda: incident(Phase.RESOLVED, execution=applied(undo_possible=False)), "can be undone"),
     ],
 )

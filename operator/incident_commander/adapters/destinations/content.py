@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from yarl import URL
 
 from incident_commander.api.causes import Cause
+from incident_commander.api.outcomes import OUTCOMES
 from incident_commander.ports import Notice
 
 MOST_LINES = 12
@@ -49,14 +50,7 @@ _EVENTS: Mapping[str, tuple[str, Stage]] = {
     "Ended": ("Over", Stage.OVER),
     "Report": ("Report", Stage.CHANGE),
 }
-_ENDS = {
-    "Remediated": "Fixed",
-    "Prevented": "Prevented",
-    "SelfHealed": "Well again",
-    "Rejected": "Plan rejected",
-    "RolledBack": "Undone",
-    "Inconclusive": "Closed",
-}
+_OUTCOME_LABELS = {outcome.value: text.label for outcome, text in OUTCOMES.items()}
 _TYPED = ("Undo", "Claim")
 """What else of the decisions is typed; there is more to say than commands."""
 _OVER = ("Resolved", "Closed")
@@ -72,7 +66,7 @@ def meaning(notice: Notice) -> tuple[str, Stage]:
         event = "Escalated" if notice.phase == "Escalated" else _NOT_WELL.get(notice.outcome, event)
     title, stage = _EVENTS.get(event, (str(event), Stage.CALL))
     if event == "Ended":
-        return _ENDS.get(notice.outcome, title), Stage.TAKEN if notice.outcome in _USER_DECISIONS else stage
+        return _OUTCOME_LABELS.get(notice.outcome, title), Stage.TAKEN if notice.outcome in _USER_DECISIONS else stage
     if notice.informational:
         return title, Stage.OVER if notice.phase in _OVER else Stage.CHANGE
     return title, stage

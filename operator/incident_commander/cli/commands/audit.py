@@ -8,15 +8,8 @@ from typing import Annotated
 import typer
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli.options import (
-    OperatorNamespaceOption,
-    Output,
-    OutputOption,
-    Work,
-    command,
-    group,
-    on_cluster,
-)
+from incident_commander.cli.cluster_command import Work, on_cluster
+from incident_commander.cli.options import OperatorNamespaceOption, Output, OutputOption, command, group
 
 app = group("Verify the record of what happened, and restore Incidents from it.")
 

@@ -7,15 +7,8 @@ from typing import Annotated
 
 import typer
 
-from incident_commander.cli.options import (
-    AlertmanagerOption,
-    NamespacesOption,
-    PrometheusOption,
-    Work,
-    command,
-    group,
-    on_cluster,
-)
+from incident_commander.cli.cluster_command import Work, on_cluster
+from incident_commander.cli.options import AlertmanagerOption, NamespacesOption, PrometheusOption, command, group
 
 app = group()
 

@@ -8,6 +8,7 @@ from typing import Annotated, Literal
 import typer
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import (
     ContextOption,
     DigestOption,
@@ -17,11 +18,9 @@ from incident_commander.cli.options import (
     OperatorNamespaceOption,
     ReasonOption,
     Where,
-    Work,
     YesOption,
     command,
     group,
-    on_cluster,
 )
 
 RoleName = Literal["detection", "diagnosis", "prediction", "resolution", "communication", "verification"]

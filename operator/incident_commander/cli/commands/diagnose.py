@@ -2,40 +2,24 @@
 
 from __future__ import annotations
 
-import enum
 import itertools
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
+from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import (
     AlertmanagerOption,
+    Drawing,
+    Form,
     NamespaceOption,
     PrometheusOption,
-    Work,
     command,
     group,
-    on_cluster,
 )
 
 _BUNDLE = "bundle"
-
-
-class Drawing(enum.StrEnum):
-    """``--graph``."""
-
-    MERMAID = "mermaid"
-    DOT = "dot"
-
-
-class Form(enum.StrEnum):
-    """``-o``."""
-
-    TEXT = "text"
-    WIDE = "wide"
-    JSON = "json"
-    MARKDOWN = "markdown"
 
 
 app = group()

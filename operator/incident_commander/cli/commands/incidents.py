@@ -8,6 +8,7 @@ from typing import Annotated
 import typer
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import (
     AllNamespacesOption,
     NameArgument,
@@ -18,10 +19,8 @@ from incident_commander.cli.options import (
     PageOutput,
     PageOutputOption,
     StoreOption,
-    Work,
     command,
     group,
-    on_cluster,
 )
 
 app = group()

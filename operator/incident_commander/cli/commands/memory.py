@@ -8,16 +8,15 @@ from typing import Annotated
 import typer
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import (
     OperatorNamespaceOption,
     Output,
     OutputOption,
     StoreOption,
-    Work,
     YesOption,
     command,
     group,
-    on_cluster,
 )
 
 app = group("What is remembered of past Incidents: bring post-mortems, take it along, delete it.")

@@ -8,7 +8,8 @@ from typing import Annotated, Literal
 import typer
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli.options import NamespaceOption, OperatorNamespaceOption, Work, command, group, on_cluster
+from incident_commander.cli.cluster_command import Work, on_cluster
+from incident_commander.cli.options import NamespaceOption, OperatorNamespaceOption, command, group
 
 app = group()
 
@@ -67,7 +68,7 @@ def notify(
     """
     from incident_commander.api.notification_policy import NotificationEvent
     from incident_commander.api.statement import Severity
-    from incident_commander.cli.work import notify
+    from incident_commander.cli import notify
 
     event = NotificationEvent(sample) if sample is not None else None
     if test is not None and not (dry_run or name or file):

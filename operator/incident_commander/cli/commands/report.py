@@ -2,31 +2,21 @@
 
 from __future__ import annotations
 
-import enum
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
+from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import (
+    Format,
     NamespaceOption,
     OperatorNamespaceOption,
     PrometheusOption,
-    Work,
     command,
     group,
-    on_cluster,
 )
-
-
-class Format(enum.StrEnum):
-    """``-o``."""
-
-    MARKDOWN = "markdown"
-    HTML = "html"
-    PDF = "pdf"
-
 
 app = group()
 _MONTH = "month"

@@ -7,7 +7,8 @@ from typing import Annotated
 import typer
 
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli.options import Work, command, group, on_cluster
+from incident_commander.cli.cluster_command import Work, on_cluster
+from incident_commander.cli.options import command, group
 
 keys = group("The agents' signing keys: a Secret each, and the public half in the Agent resource.")
 crds = group("The CustomResourceDefinitions of this version.")

@@ -19,12 +19,11 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.names import OPERATOR_NAMESPACE
-from incident_commander.cli.commands.diagnose import Drawing, Form
 from incident_commander.cli.diagnose.asked import NOT_PASTED, as_told, asked_about, refuse_unheard, with_traces
 from incident_commander.cli.diagnose.markdown import report_markdown
 from incident_commander.cli.diagnose.terminal import page, whole
 from incident_commander.cli.diagnose.texts import STDIN, texts
-from incident_commander.cli.options import Output
+from incident_commander.cli.options import Drawing, Form, Output
 from incident_commander.cli.render.graph import dot, mermaid
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.gather import Addresses, alerts_of, prometheus

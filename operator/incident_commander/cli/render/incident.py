@@ -17,10 +17,10 @@ from incident_commander.api.incident import (
     CheckResult,
     Execution,
     Incident,
-    Outcome,
     Phase,
     StepOutcome,
 )
+from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.plan import Plan
 from incident_commander.api.statement import CitationKind, Hypothesis, Severity
 from incident_commander.api.stored_text import strip_rejected_plans
@@ -29,15 +29,16 @@ from incident_commander.cli.render.details import details
 from incident_commander.cli.render.text import duration, folded, moment, safe, styled
 from incident_commander.evidence.edited import Edited
 from incident_commander.evidence.logs.gist import gist
-from incident_commander.history.words.plans import Row, measured, plan_rows, votes_in_words
+from incident_commander.history.words.plans import Row, measured, plan_rows
 from incident_commander.history.words.seen_before import seen_before
 from incident_commander.history.words.story import opened_at
 from incident_commander.ports import Similar
 from incident_commander.verification.observation import ALERT_RESOLVED, CHANGE_IN_PLACE
 from incident_commander.views.blockers import list_rejected_plans
+from incident_commander.views.votes import build_votes_view
 
 SEVERITY_STYLE = {Severity.CRITICAL: "bold red", Severity.WARNING: "yellow", Severity.INFO: "blue"}
-_GOOD = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED, Outcome.RECOMMENDED})
+_TONE_STYLE = {Tone.GOOD: "bold green", Tone.PLAIN: "bold yellow", Tone.BAD: "bold red"}
 _CHANGES = 3
 _LONG = 400
 """Characters of a sentence of others; ``-o wide`` has all of it."""
@@ -66,10 +67,10 @@ def phase_text(incident: Incident) -> Text:
     status = incident.status
     if status.outcome is None:
         return Text(status.phase.value, style="bold cyan")
-    good = status.outcome in _GOOD and status.phase is not Phase.ESCALATED
+    tone = Tone.BAD if status.phase is Phase.ESCALATED else OUTCOMES[status.outcome].tone
     same = status.outcome.value == status.phase.value
     text = status.phase.value if same else f"{status.phase.value}, {status.outcome.value}"
-    return Text(text, style="bold green" if good else "bold red")
+    return Text(text, style=_TONE_STYLE[tone])
 
 
 def _opened(incident: Incident, now: datetime) -> str:
@@ -169,9 +170,9 @@ def _rows(incident: Incident, now: datetime, effects: Sequence[Incident]) -> Ite
         yield from _plan(status.plan, status.execution)
     if (undo := spec.undo) is not None and undo.reason not in status.message:
         yield "Undo", f"asked for by {undo.requester}: {undo.reason}"
-    if status.consensus.round and status.consensus.members:
-        of_this = status.plan is None or status.plan.digest == status.consensus.plan_digest
-        yield "Votes", votes_in_words(status.consensus) + ("" if of_this else "; all of them on an earlier plan")
+    if (votes := build_votes_view(incident)) is not None:
+        of_this = status.plan is None or status.plan.digest == votes.plan_digest
+        yield "Votes", votes.summary + ("" if of_this else "; all of them on an earlier plan")
     if status.phase in _BEFORE_THE_END:
         yield from _progress(incident)
     if status.cascade is not None:

@@ -13,6 +13,7 @@ from incident_commander.api.incident import Incident, Phase
 from incident_commander.cli.render.incident import SEVERITY_STYLE, phase_text
 from incident_commander.cli.render.text import duration, safe, styled
 from incident_commander.history.words.story import opened_at
+from incident_commander.views.summary import build_summary
 
 _NAMES = range(16, 43)
 """Columns for names: at least and at most."""
@@ -75,18 +76,17 @@ def _waits(incident: Incident) -> str:
 
 
 def _target(incident: Incident) -> str:
-    target = incident.spec.target_ref
-    return incident.status.target or (target.short if target is not None else "no target")
+    return build_summary(incident).target or "no target"
 
 
 def _summary(incident: Incident) -> str:
-    status = incident.status
+    row = build_summary(incident)
     parts = [
-        _target(incident),
-        f"taken over by {incident.spec.claim.by}" if incident.spec.claim is not None else "",
-        status.cause or (f"effect of {status.cascade.incident}" if status.cascade is not None else ""),
-        status.action,
-        f"{status.votes} votes" if status.votes else "",
+        row.target or "no target",
+        f"taken over by {row.claimed_by}" if row.claimed_by else "",
+        row.cause or (f"effect of {row.root_incident}" if row.root_incident else ""),
+        row.action,
+        f"{row.votes} votes" if row.votes else "",
     ]
     return "  ".join(part for part in parts if part)
 

@@ -8,9 +8,9 @@ from rich.console import Group, RenderableType
 from rich.padding import Padding
 from rich.text import Text
 
-from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.api.plan import ActionName, Plan, Verb
 from incident_commander.cli.render.text import styled
-from incident_commander.history.words.plans import written
+from incident_commander.views.plan import StepView, build_plan_view
 
 MAX_CHANGES = 40
 """Fields of a step that are shown; a whole pod template rarely differs in more."""
@@ -19,30 +19,29 @@ _STYLE = {"": "bold", "-": "red", "+": "green"}
 
 def plan_diff(plan: Plan) -> RenderableType:
     """Digest, runbook and risk, then each step as a diff."""
+    view = build_plan_view(plan)
     parts: list[RenderableType] = [
-        styled(f"{plan.runbook} against {plan.cause}, risk {plan.risk}", "bold"),
-        styled(plan.digest, "dim"),
+        styled(f"{view.runbook} against {view.cause}, risk {view.risk}", "bold"),
+        styled(view.digest, "dim"),
     ]
-    if plan.proposal_only:
-        parts.append(styled(f"Proposal only: {plan.proposal_reason}", "yellow"))
-    elif plan.approval_reason:
-        parts.append(styled(f"Needs approval: {plan.approval_reason}", "yellow"))
-    for number, step in enumerate(plan.steps, 1):
-        undo = "can be undone" if step.undo.possible else f"cannot be undone: {step.undo.reason or 'no reason given'}"
-        target = f"{step.target}/{step.subresource}" if step.subresource else f"{step.target}"
-        parts.append(Text.assemble(f"{number}. ", styled(step.action, "bold cyan"), styled(f" {target}  {undo}")))
+    if view.proposal_only:
+        parts.append(styled(f"Proposal only: {view.proposal_reason}", "yellow"))
+    elif view.approval_reason:
+        parts.append(styled(f"Needs approval: {view.approval_reason}", "yellow"))
+    for number, step in enumerate(view.steps, 1):
+        undo = "can be undone" if step.can_undo else f"cannot be undone: {step.undo_reason or 'no reason given'}"
+        parts.append(Text.assemble(f"{number}. ", styled(step.action, "bold cyan"), styled(f" {step.target}  {undo}")))
         summary = [styled(step.summary)] if step.summary else []
         parts.append(Padding(Group(*summary, *_writes(step)), (0, 0, 0, 3), expand=False))
-    check = plan.verification
-    if any(step.verb is not Verb.NONE for step in plan.steps):
-        settle = f"of which the first {min(check.settle_seconds, check.window_seconds)} s are to settle"
-        parts.append(Text(f"Verified over {check.window_seconds} s, {settle}.", "dim"))
+    if any(step.verb is not Verb.NONE for step in view.steps):
+        settle = f"of which the first {view.settle_seconds} s are to settle"
+        parts.append(Text(f"Verified over {view.verification_seconds} s, {settle}.", "dim"))
     return Group(*parts)
 
 
-def _writes(step: Step) -> Iterator[Text]:
-    shown = written(step)
-    for mark, text in (line for part in shown[:MAX_CHANGES] for line in part):
+def _writes(step: StepView) -> Iterator[Text]:
+    shown = step.diff
+    for mark, text in ((line.mark, line.text) for part in shown[:MAX_CHANGES] for line in part):
         yield styled(f"{mark} {text}" if mark else text, _STYLE[mark], 400)
     if len(shown) > MAX_CHANGES:
         what = "lines" if step.verb is Verb.CREATE else "fields"

@@ -11,7 +11,7 @@ from pathlib import Path
 from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import NOT_ARCHIVED, OPERATOR_NAMESPACE
-from incident_commander.cli.commands.report import Format
+from incident_commander.cli.options import Format
 from incident_commander.cli.work.exported import exported
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.gather import Addresses, prometheus

@@ -22,7 +22,7 @@ from incident_commander.api.agent import Agent
 from incident_commander.api.incident import Incident
 from incident_commander.api.kinds import Kind
 from incident_commander.api.notification_policy import NotificationPolicy
-from incident_commander.cli.options import Where, Work
+from incident_commander.cli.options import Where
 from incident_commander.cli.render.text import safe, styled
 from incident_commander.cli.work.failure import CommandError, ExitCode, explain
 from incident_commander.errors import ConfigurationError, Forbidden, IncidentCommanderError, NotFound
@@ -162,7 +162,7 @@ TO_VERIFY = "Who verifies needs ClusterRole incident-verifier, bound cluster-wid
 """For who may not read Agents: a RoleBinding of incident-approver does not give it."""
 
 
-def carry_out(context: typer.Context, where: Where, work: Work) -> None:
+def carry_out(context: typer.Context, where: Where, work: Callable[[Desk], Awaitable[ExitCode | None]]) -> None:
     """Connect, work, hang up; print what went wrong; leave with the exit code."""
     session = session_of(context)
     code = asyncio.run(_carry_out(session, where, work))
@@ -240,7 +240,7 @@ async def whoami(cluster: Cluster) -> Whoami:
     return Whoami(name if isinstance(name, str) else "", at)
 
 
-async def _carry_out(session: Session, where: Where, work: Work) -> ExitCode:
+async def _carry_out(session: Session, where: Where, work: Callable[[Desk], Awaitable[ExitCode | None]]) -> ExitCode:
     try:
         connection = await session.connect(where) if where.connected else None
     except IncidentCommanderError as error:

@@ -4,16 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_commander.actions.send import look
-from incident_commander.actions.write import is_undone, shows, to_undo
-from incident_commander.api.incident import Attempt, CheckResult, Incident, Phase, StepOutcome, UndoRequest
-from incident_commander.api.names import LABEL_RESTORED
-from incident_commander.api.plan import ActionName, Verb
+from incident_commander.api.incident import Attempt, CheckResult, Incident
+from incident_commander.api.plan import Verb
 from incident_commander.cli.render.incident import table_of
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.decide import check_digest, write_decision
+from incident_commander.cli.work.decide import explain_refusals, record_decision
 from incident_commander.cli.work.session import Desk
-from incident_commander.errors import ClusterError, Forbidden, Refusal
+from incident_commander.decisions.preflight import check_undo
+from incident_commander.decisions.rules import (
+    Action,
+    DecisionRequest,
+    get_undoable_attempt,
+)
+from incident_commander.errors import ClusterError
 from incident_commander.executor.breaker import BreakerRule, once_undone, select_attempts
 from incident_commander.guards.breaker import list_tripped_namespaces
 from incident_commander.guards.gather import attempts_of, read_breaker, read_history
@@ -29,71 +32,23 @@ async def undo(desk: Desk, name: str, operator_namespace: str, *, digest: str | 
     """Ask for the last change to be taken back, after showing what that would write."""
     _, incident = await desk.incident(name)
     desk.trying(f"undo what was done for Incident {incident.key}")
-    if LABEL_RESTORED in incident.metadata.labels:
-        raise desk.no("it is a record of a cluster that was lost, and so are the objects that were changed", "leave it")
-    attempt = _standing_attempt(desk, incident)
-    check_digest(desk, attempt.plan_digest, digest)
-    await _check_undo(desk, attempt)
+    with explain_refusals(desk, incident):
+        attempt = get_undoable_attempt(incident, digest)
+        await check_undo(desk.cluster, attempt)
     failed, scope = await _failed_with_it(desk, incident, operator_namespace)
     careful = [*_broken_then(incident, attempt), *_breaker(failed, scope)]
     warnings = [("" if place else "Careful", said) for place, said in enumerate(careful)]
     desk.out.print(table_of([*undo_rows(attempt), *warnings]))
     desk.confirm(f"Take back attempt {attempt.id} of {incident.key}?", yes=yes)
-    requester = await desk.username()
-    request = UndoRequest(plan_digest=attempt.plan_digest, requester=requester, reason=reason)
-    await write_decision(desk, incident, "undo", request)
-    desk.out.print(
-        styled(f"Recorded: {requester} asks to undo. `{desk.program} show {name} {desk.flag()}` follows it.")
-    )
+    request = DecisionRequest(Action.UNDO, await desk.username(), attempt.plan_digest, reason=reason)
+    change = await record_decision(desk, incident, request)
+    desk.out.print(styled(f"{change.confirmation} Follow it with `{desk.program} show {name} {desk.flag()}`."))
     for command in dict.fromkeys(allowing(step.target) for step in attempt.steps if step.undo_possible):
         desk.tell_command("It stays so until a person allows changes again", command)
     if failed is not None and failed >= _RULE.failures - 1:
         when = "All fixes stop now;" if failed >= _RULE.failures else "Should the next one stop all fixes,"
         reset = f"{desk.program} breaker reset --reason ...{f' -n {scope}' if scope else ''}"
         desk.tell_command(f"{when} this closes the circuit breaker", reset)
-
-
-def _standing_attempt(desk: Desk, incident: Incident) -> Attempt:
-    attempts = incident.status.execution.attempts
-    show = f"`{desk.program} show {incident.metadata.name} {desk.flag()}` shows the story"
-    if not attempts:
-        raise desk.no("nothing was carried out", show)
-    last = attempts[-1]
-    if last.outcome is not StepOutcome.APPLIED:
-        raise desk.no(f"the last attempt ({last.id}) ended as {last.outcome}: no change of it stands", show)
-    if incident.status.phase is Phase.ROLLING_BACK:
-        raise desk.no("it is being undone already", show)
-    plan = incident.status.plan
-    for planned in plan.steps if plan is not None and plan.digest == last.plan_digest else ():
-        if planned.action is ActionName.ROLLBACK_ROLLOUT and not planned.undo.possible:
-            raise desk.no(
-                f"the rollback of {planned.target} cannot be undone: {planned.undo.reason}", "deploy the release again"
-            )
-    if not any(step.undo_possible for step in last.steps):
-        raise desk.no(f"no step of the last attempt ({last.id}) can be undone", "mend it by hand; " + show)
-    return last
-
-
-async def _check_undo(desk: Desk, attempt: Attempt) -> None:
-    """What the executor would refuse to take back is told at once. What may not be read is left to it."""
-    tried = desk.tried
-    for step in attempt.steps:
-        if not step.undo_possible:
-            continue
-        desk.trying(f"read {step.target}, which was changed")
-        try:
-            found = await look(desk.cluster, shows(step))
-            if is_undone(step, found) is None:
-                to_undo(step, found)
-        except Forbidden:
-            continue
-        except Refusal as refusal:
-            desk.trying(tried)
-            raise desk.no(
-                f"it would be refused: {refusal}",
-                "compare what was written (status.execution) with what stands there now, and mend it by hand",
-            ) from None
-    desk.trying(tried)
 
 
 def _broken_then(incident: Incident, attempt: Attempt) -> Iterator[str]:

@@ -2,20 +2,12 @@
 
 from __future__ import annotations
 
-import enum
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
+from incident_commander.api.outcomes import Tone
 from incident_commander.ports import Series
-
-
-class Tone(enum.StrEnum):
-    """How something is to be taken."""
-
-    GOOD = "good"
-    BAD = "bad"
-    PLAIN = "plain"
 
 
 @dataclass(frozen=True, slots=True)

@@ -9,10 +9,11 @@ from datetime import UTC, datetime
 
 import numpy as np
 
+from incident_commander.api.outcomes import Tone
 from incident_commander.api.quantity import readable
 from incident_commander.evidence.series import samples
 from incident_commander.evidence.series.samples import Array
-from incident_commander.history.reports.document import Marker, Plot, Tone
+from incident_commander.history.reports.document import Marker, Plot
 
 COLOURS = ("#0072b2", "#d55e00", "#009e73", "#cc79a7", "#b8860b", "#56b4e9")
 """Of series: they can be told apart by everybody (Okabe and Ito), on white and on black."""

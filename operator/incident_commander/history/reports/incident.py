@@ -20,6 +20,7 @@ from incident_commander.api.incident import (
     StepRecord,
     TimelineEntry,
 )
+from incident_commander.api.outcomes import Tone
 from incident_commander.api.plan import ActionName, Step
 from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Decision
@@ -43,7 +44,6 @@ from incident_commander.history.reports.document import (
     Prose,
     Section,
     Table,
-    Tone,
 )
 from incident_commander.history.reports.drafted import drafted
 from incident_commander.history.reports.lessons import lessons

@@ -8,6 +8,7 @@ from datetime import datetime, timedelta
 from statistics import quantiles
 
 from incident_commander.api.incident import Outcome
+from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.history.record import Record
 from incident_commander.history.records import month_before, month_of
 from incident_commander.history.reports.by_hand import ALONE, ENOUGH, Held, half, held_against_people, times_of
@@ -21,7 +22,6 @@ from incident_commander.history.reports.document import (
     Prose,
     Section,
     Table,
-    Tone,
 )
 from incident_commander.history.statistics import HEADS, in_words, of_agents, of_runbooks
 from incident_commander.history.words.text import moment, spaced, span
@@ -43,17 +43,6 @@ _SPANS = (
     ("up to 4 h", timedelta(hours=4)),
     ("longer", timedelta.max),
 )
-_ENDS = {
-    Outcome.REMEDIATED: "Fixed",
-    Outcome.PREVENTED: "Prevented",
-    Outcome.SELF_HEALED: "Over by themselves",
-    Outcome.RECOMMENDED: "A fix was recommended",
-    Outcome.REJECTED: "A person rejected the fix",
-    Outcome.EXPIRED: "Nobody decided in time",
-    Outcome.ROLLED_BACK: "The fix was taken back",
-    Outcome.INCONCLUSIVE: "Closed without a verified result",
-    Outcome.ESCALATED: "Handed to people",
-}
 _NOT_TOUCHED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
 
 
@@ -167,7 +156,7 @@ def _durations(own: Sequence[Record]) -> Iterator[Block]:
 
 
 def _ends(own: Sequence[Record]) -> Iterator[Block]:
-    names = {outcome.value: name for outcome, name in _ENDS.items()}
+    names = {outcome.value: text.label for outcome, text in OUTCOMES.items()}
     counted = Counter(names.get(record.outcome, spaced(record.outcome)) for record in own)
     if counted:
         yield Bars("Incidents by how they ended", [(name, float(count)) for name, count in counted.most_common()])

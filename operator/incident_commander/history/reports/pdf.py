@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Any
 from xml.sax.saxutils import escape
 
+from incident_commander.api.outcomes import Tone
 from incident_commander.errors import ConfigurationError
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.reports.document import (
@@ -19,7 +20,6 @@ from incident_commander.history.reports.document import (
     Prose,
     Section,
     Table,
-    Tone,
 )
 from incident_commander.history.reports.drawing import COLOURS, TONES, Stroke, drawing
 from incident_commander.history.words.text import ALIKE, safe

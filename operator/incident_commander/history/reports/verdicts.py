@@ -14,22 +14,11 @@ from incident_commander.api.incident import (
     StepOutcome,
     UndoRequest,
 )
+from incident_commander.api.outcomes import OUTCOMES, Tone
 from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
-from incident_commander.history.reports.document import Tone
 from incident_commander.history.words.story import began_at
 
-_ENDS: dict[Outcome, tuple[str, Tone]] = {
-    Outcome.REMEDIATED: ("Fixed, and measured to be well again", Tone.GOOD),
-    Outcome.PREVENTED: ("Prevented: fixed before the predicted failure", Tone.GOOD),
-    Outcome.SELF_HEALED: ("Over by itself; nothing was changed", Tone.GOOD),
-    Outcome.RECOMMENDED: ("Not touched: a fix was recommended to people", Tone.PLAIN),
-    Outcome.REJECTED: ("Not touched: a person rejected the fix", Tone.PLAIN),
-    Outcome.EXPIRED: ("Not touched: nobody decided about the fix in time", Tone.BAD),
-    Outcome.ROLLED_BACK: ("The fix did not help and was taken back; the rest is for people", Tone.BAD),
-    Outcome.INCONCLUSIVE: ("Changed, but whether it helped could not be measured", Tone.BAD),
-    Outcome.ESCALATED: ("Left to people", Tone.BAD),
-}
 _TAKEN_BACK: dict[CheckResult | None, tuple[str, Tone]] = {
     CheckResult.PASS: ("Fixed, and measured to be well again; later {} took the fix back", Tone.PLAIN),
     CheckResult.FAIL: ("The fix did not help, and {} took it back; the rest is for people", Tone.BAD),
@@ -62,8 +51,7 @@ def verdict(incident: Incident) -> tuple[str, Tone]:
         return "Recovered after a fix that was not verified", Tone.PLAIN
     if outcome is Outcome.SELF_HEALED and involves_human(incident):
         return "Healthy; the operator wrote nothing", Tone.GOOD
-    text, tone = _ENDS[outcome]
-    return text.replace("Not touched", "After an earlier attempt") if changed else text, tone
+    return OUTCOMES[outcome].describe(changed=changed), OUTCOMES[outcome].tone
 
 
 def has_changes(incident: Incident) -> bool:

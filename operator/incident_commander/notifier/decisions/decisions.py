@@ -11,6 +11,8 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
 from incident_commander.api.names import FIELD_MANAGER_COORDINATOR
 from incident_commander.api.reasons import Reason
+from incident_commander.decisions.errors import DecisionRefused
+from incident_commander.decisions.submit import submit_decision
 from incident_commander.errors import (
     AlreadyExists,
     ClusterError,
@@ -21,15 +23,11 @@ from incident_commander.errors import (
     NotFound,
 )
 from incident_commander.history.events import event
-from incident_commander.notifier.decisions.choice import Choice, choose
+from incident_commander.notifier.decisions.choice import build_request, describe_refusal
 from incident_commander.notifier.sample import DIGEST, answer
-from incident_commander.ports import Clock, Cluster, PatchType, Press
+from incident_commander.ports import Clock, Cluster, Press
 
 FIELD_MANAGER = "incident-commander-chat"
-TRIES = 12
-"""How often it is looked anew when the Incident changes while it is decided about."""
-MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 1.0
-"""Every destination records its delivery just as the buttons appear, so write conflicts come in bursts."""
 
 _log = structlog.get_logger("incident_commander.decisions")
 
@@ -70,48 +68,44 @@ class Decisions:
         user = self._people().get((press.chat, press.person))
         if press.plan_digest == DIGEST:
             return answer(user, press.person)
-        for attempt in range(TRIES):
-            try:
-                stored = await self._cluster.get(kinds.INCIDENT, press.namespace, press.name)
-                incident: Incident | None = Incident.model_validate(stored)
-            except (NotFound, ValidationError):
-                incident = None
-            if incident is None or press.uid not in ("", incident.metadata.uid):
-                return _explain_missing(press) if user is not None else _UNKNOWN.format(press.person)
-            if user is None:
-                await self._tell_of(incident, press, f"{press.person} is in no table of people")
-                return _UNKNOWN.format(press.person)
-            choice = choose(incident, press, user, self._clock.now())
-            try:
-                if isinstance(choice, str):
-                    # The response reveals the Incident's state, so the user needs permission to read it.
-                    await self._as_user(user).get(kinds.INCIDENT, press.namespace, press.name)
-                    return choice
-                await self._write(incident, user, choice)
-            except Conflict:
-                await self._clock.sleep(min(MIN_BACKOFF_SECONDS * 2**attempt, MAX_BACKOFF_SECONDS))
-                continue
-            except (Forbidden, Invalid) as refused:
-                await self._tell_of(incident, press, f"{user} may not: {refused}")
-                if _OUR_OWN_FAULT in str(refused):
-                    return f"The operator may not act in the name of {user} yet. Please tell an administrator."
-                return (
-                    f"Sorry, {user} may not do this in namespace {press.namespace}. It takes the ClusterRole "
-                    "incident-approver there, bound to that very name."
-                )
-            return choice.told
-        return "The Incident keeps changing just now, so nothing was recorded. Please press again."
+        try:
+            stored = await self._cluster.get(kinds.INCIDENT, press.namespace, press.name)
+            incident: Incident | None = Incident.model_validate(stored)
+        except (NotFound, ValidationError):
+            incident = None
+        if incident is None or press.uid not in ("", incident.metadata.uid):
+            return _explain_missing(press) if user is not None else _UNKNOWN.format(press.person)
+        if user is None:
+            await self._tell_of(incident, press, f"{press.person} is in no table of people")
+            return _UNKNOWN.format(press.person)
+        try:
+            return await self._submit(incident, press, user)
+        except NotFound:
+            return _explain_missing(press)
+        except Conflict:
+            return "The Incident keeps changing just now, so nothing was recorded. Please press again."
+        except (Forbidden, Invalid) as refused:
+            await self._tell_of(incident, press, f"{user} may not: {refused}")
+            if _OUR_OWN_FAULT in str(refused):
+                return f"The operator may not act in the name of {user} yet. Please tell an administrator."
+            return (
+                f"Sorry, {user} may not do this in namespace {press.namespace}. It takes the ClusterRole "
+                "incident-approver there, bound to that very name."
+            )
 
-    async def _write(self, incident: Incident, user: str, choice: Choice) -> None:
-        """Raises ``Conflict`` where the Incident is not what was decided about any more."""
-        meta = incident.metadata
-        body = {
-            "metadata": {"uid": meta.uid, "resourceVersion": meta.resource_version},
-            "spec": {choice.field: choice.value.to_json() if choice.value is not None else None},
-        }
-        await self._as_user(user).patch(
-            kinds.INCIDENT, meta.namespace, meta.name, body, patch_type=PatchType.MERGE, field_manager=FIELD_MANAGER
-        )
+    async def _submit(self, incident: Incident, press: Press, user: str) -> str:
+        """Submit the decision as the user, and return the reply."""
+        cluster, clock = self._as_user(user), self._clock
+        try:
+            request = build_request(press, user)
+            change = await submit_decision(
+                cluster, incident, request, field_manager=FIELD_MANAGER, now=clock.now, sleep=clock.sleep
+            )
+        except DecisionRefused as refusal:
+            # The reply reveals the Incident's state, so the user needs permission to read it.
+            await cluster.get(kinds.INCIDENT, press.namespace, press.name)
+            return describe_refusal(refusal, incident)
+        return change.message
 
     async def _tell_of(self, incident: Incident, press: Press, why: str) -> None:
         """An Event says who tried, once for each person, button and plan."""

@@ -6,7 +6,8 @@ from typing import Any
 import pytest
 
 from incident_commander.api.incident import Approval, Claim, Incident, Outcome, Phase, Snooze, StepOutcome, UndoRequest
-from incident_commander.notifier.decisions.choice import SNOOZE, Choice, choose
+from incident_commander.compat.decisions import Choice, choose
+from incident_commander.decisions.rules import DEFAULT_SNOOZE
 from incident_commander.ports import Press
 from tests.unit.cli.stage import PLAN, applied, incident
 from tests.unit.consensus.council import NOW
@@ -24,7 +25,7 @@ def found(phase: Phase = Phase.AWAITING_APPROVAL, status: dict[str, Any] | None 
 
 
 STANDING = found(Phase.RESOLVED, {"execution": applied(), "outcome": Outcome.REMEDIATED})
-UNTIL = NOW + SNOOZE
+UNTIL = NOW + DEFAULT_SNOOZE
 HELD = Claim(by="ann", at=NOW)
 
 
@@ -78,18 +79,18 @@ BOBS = Approval(plan_digest=PLAN.digest, decision="Reject", approver="bob")
 @pytest.mark.parametrize(
     ("made", "incident", "said"),
     [
-        (press("Approve", OTHER), found(), "another plan by now"),
-        (press("Reject", OTHER), found(), "another plan by now"),
-        (press("Undo", OTHER), STANDING, "another plan by now"),
-        (press("Approve"), found(approval=BOBS), "bob decided already: Reject"),
-        (press("Approve"), found(claim=Claim(by="bob", at=NOW)), "bob has taken it over"),
+        (press("Approve", OTHER), found(), "the plan has changed"),
+        (press("Reject", OTHER), found(), "the plan has changed"),
+        (press("Undo", OTHER), STANDING, "the plan has changed"),
+        (press("Approve"), found(approval=BOBS), "bob already decided: Reject"),
+        (press("Approve"), found(claim=Claim(by="bob", at=NOW)), "claimed by bob"),
         (press("Approve"), found(Phase.VOTING), "in phase Voting"),
         (press("Undo"), found(Phase.CLOSED, {"execution": applied(StepOutcome.UNDONE)}), "ended as Undone"),
-        (press("Undo"), found(Phase.RESOLVED, {"execution": applied(undo_possible=False)}), "by hand"),
-        (press("Claim"), found(claim=Claim(by="bob", at=NOW)), "bob has it"),
-        (press("Claim"), STANDING, "It has ended: Remediated"),
-        (press("Release"), found(claim=Claim(by="bob", at=NOW)), "bob has it, not you"),
-        (press("Explode"), found(), "of another version"),
+        (press("Undo"), found(Phase.RESOLVED, {"execution": applied(undo_possible=False)}), "manually"),
+        (press("Claim"), found(claim=Claim(by="bob", at=NOW)), "claimed by bob"),
+        (press("Claim"), STANDING, "has ended: Remediated"),
+        (press("Release"), found(claim=Claim(by="bob", at=NOW)), "claimed by bob, not you"),
+        (press("Explode"), found(), "another version"),
     ],
 )
 def test_what_cannot_is_told_with_the_reason(made: Press, incident: Incident, said: str) -> None:
@@ -100,11 +101,11 @@ def test_what_cannot_is_told_with_the_reason(made: Press, incident: Incident, sa
 
 def test_a_yes_after_the_time_to_decide_is_none() -> None:
     told = choose(found(), press("Approve"), "ann", NOW + timedelta(hours=1))
-    assert told == "The time to decide ran out. Nothing will be done."
+    assert "approval request expired" in str(told)
 
 
 def test_a_plan_that_was_changed_after_the_vote_is_not_approved() -> None:
     forged = PLAN.model_copy(update={"issued_at": NOW - timedelta(days=1)})
     told = choose(found(status={"plan": forged}), press("Approve"), "ann", NOW)
     assert isinstance(told, str)
-    assert "changed the plan after the vote" in told
+    assert "modified after the vote" in told

@@ -45,8 +45,8 @@ class Desk:
 
 async def test_it_is_the_person_who_writes_and_once_only() -> None:
     desk = Desk()
-    assert "ann@example.com has taken it over" in await desk.decisions.answer(CLAIM)
-    assert await desk.decisions.answer(CLAIM) == "You have it already."
+    assert "ann@example.com claimed" in await desk.decisions.answer(CLAIM)
+    assert "you already claimed" in await desk.decisions.answer(CLAIM)
     assert desk.claim["by"] == "ann@example.com"
     assert desk.writers() == ["ann@example.com"]
     assert desk.events() == []

@@ -1,0 +1,87 @@
+"""Checks that report, before a decision is written, what the executor would refuse.
+
+They are advisory: objects that the user may not read are skipped, and the executor repeats every check.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from incident_agents.preflight import RulebookReader
+from incident_commander.actions.fields import stands
+from incident_commander.actions.send import look
+from incident_commander.actions.write import is_undone, shows, to_undo
+from incident_commander.api import kinds
+from incident_commander.api.agent import Agent
+from incident_commander.api.incident import Attempt, Certificate, Incident
+from incident_commander.api.plan import Plan
+from incident_commander.consensus.certificate import flaw_of
+from incident_commander.decisions.errors import PlanRefused, StaleRequest
+from incident_commander.errors import Forbidden, NotFound, Refusal
+from incident_commander.ports import Cluster
+
+_NO_DECISION_NEEDED = "no decision is needed; the Incident will close shortly"
+
+
+async def check_targets(cluster: Cluster, plan: Plan) -> None:
+    """Raise ``StaleRequest`` if a target was deleted or replaced, or a field in its pre-image changed."""
+    for step in plan.steps:
+        ref, kind = step.target, kinds.kind_of(step.target.api_version, step.target.kind)
+        if kind is None:
+            continue
+        try:
+            target = await cluster.get(kind, ref.namespace if kind.namespaced else None, ref.name)
+        except Forbidden:
+            continue
+        except NotFound:
+            raise StaleRequest(f"{ref} was deleted", _NO_DECISION_NEEDED) from None
+        if ref.uid and target.get("metadata", {}).get("uid") != ref.uid:
+            raise StaleRequest(f"{ref} was replaced by another object with the same name", _NO_DECISION_NEEDED)
+        if changed := next((field for field in step.pre_image if not stands(target, field)), None):
+            raise StaleRequest(
+                f"{ref} changed since the plan was made: {changed.path} was {changed.value or 'absent'}",
+                "a new plan is requested within seconds; review and approve that one",
+            )
+
+
+def check_certificate(incident: Incident, plan: Plan, agents: Sequence[Agent] | None, now: datetime) -> Certificate:
+    """Return the plan's certificate, or raise ``PlanRefused``. If ``agents`` is None, only check that it exists."""
+    certificate = incident.status.consensus.certificate
+    if certificate is None:
+        raise PlanRefused("the plan has no certificate", "check the votes", "verify")
+    if agents is not None and (flaw := flaw_of(certificate, incident, plan, agents, now)):
+        raise PlanRefused(f"the plan's certificate is invalid: {flaw}", "check the votes", "verify")
+    return certificate
+
+
+async def check_guards(cluster: Cluster, incident: Incident, plan: Plan, operator_namespace: str, now: datetime) -> str:
+    """Raise ``PlanRefused`` if a guard denies the plan. Return the message of a guard that only delays it, if any."""
+    targets = [step.target for step in plan.steps]
+    try:
+        rulebook = await RulebookReader(cluster, operator_namespace).read(incident, targets, now)
+    except Forbidden:
+        return ""
+    if any(str(target) not in rulebook.situations for target in targets):
+        return ""  # The target exists, but the approver may not read all of its related objects.
+    if (denial := rulebook.certain(plan)) is not None:
+        message = f"the plan would be refused by guard {denial.guard}: {denial.message}"
+        raise PlanRefused(message, "resolve that first; nothing was recorded, and the plan still awaits approval", "")
+    delay = rulebook.passing(plan)
+    return delay.message if delay is not None else ""
+
+
+async def check_undo(cluster: Cluster, attempt: Attempt) -> None:
+    """Raise ``StaleRequest`` if the executor would refuse to undo a step of the attempt."""
+    for step in attempt.steps:
+        if not step.undo_possible:
+            continue
+        try:
+            target = await look(cluster, shows(step))
+            if is_undone(step, target) is None:
+                to_undo(step, target)
+        except Forbidden:
+            continue
+        except Refusal as refusal:
+            advice = "compare status.execution with the live object, and revert the change manually"
+            raise StaleRequest(f"the undo would be refused: {refusal}", advice, "") from None

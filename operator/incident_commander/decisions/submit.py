@@ -1,0 +1,58 @@
+"""The write that records a decision in an Incident's ``spec``."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
+from datetime import datetime
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident
+from incident_commander.decisions.rules import DecisionRequest, SpecChange, evaluate_decision
+from incident_commander.errors import Conflict
+from incident_commander.ports import Cluster, PatchType
+
+MAX_ATTEMPTS = 12
+MIN_BACKOFF_SECONDS, MAX_BACKOFF_SECONDS = 0.05, 1.0
+"""Every destination records its delivery just as the buttons appear, so write conflicts come in bursts."""
+
+
+async def submit_decision(
+    cluster: Cluster,
+    incident: Incident,
+    request: DecisionRequest,
+    *,
+    field_manager: str,
+    now: Callable[[], datetime],
+    sleep: Callable[[float], Awaitable[None]],
+) -> SpecChange:
+    """Validate a decision and write it through ``cluster``, which must authenticate as ``request.user``.
+
+    After a write conflict, read the Incident again and repeat the validation, including the UID and plan digest.
+    Raise ``DecisionRefused``, ``Conflict`` after ``MAX_ATTEMPTS``, or another ``ClusterError``.
+    """
+    meta = incident.metadata
+    request = replace(request, uid=request.uid or meta.uid)
+    for attempt in range(MAX_ATTEMPTS):
+        try:
+            if attempt:
+                await sleep(min(MIN_BACKOFF_SECONDS * 2 ** (attempt - 1), MAX_BACKOFF_SECONDS))
+                incident = Incident.model_validate(await cluster.get(kinds.INCIDENT, meta.namespace, meta.name))
+            change = evaluate_decision(incident, request, now())
+            await _write_change(cluster, incident, change, field_manager)
+        except Conflict:
+            continue
+        return change
+    raise Conflict(f"Incident {incident.key} changed during each of {MAX_ATTEMPTS} attempts to record the decision")
+
+
+async def _write_change(cluster: Cluster, incident: Incident, change: SpecChange, field_manager: str) -> None:
+    meta = incident.metadata
+    preconditions = {"uid": meta.uid, "resourceVersion": meta.resource_version}
+    body = {
+        "metadata": {name: value for name, value in preconditions.items() if value},
+        "spec": {change.field: change.value.to_json() if change.value is not None else None},
+    }
+    await cluster.patch(
+        kinds.INCIDENT, meta.namespace, meta.name, body, patch_type=PatchType.MERGE, field_manager=field_manager
+    )

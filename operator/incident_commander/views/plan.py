@@ -1,0 +1,79 @@
+"""A plan with its diff and blast radius."""
+
+from __future__ import annotations
+
+from incident_commander.api.meta import Model
+from incident_commander.api.plan import ActionName, Plan, Step, Verb
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.history.words.blast_radius import describe_blast_radius
+from incident_commander.history.words.plans import written
+
+
+class DiffLine(Model):
+    """One line of a diff."""
+
+    mark: str
+    """``-`` for the old value, ``+`` for the new value, empty for a field path."""
+    text: str
+
+
+class StepView(Model):
+    """One step of a plan."""
+
+    action: ActionName
+    verb: Verb
+    target: str
+    summary: str
+    diff: list[list[DiffLine]]
+    """One hunk per changed field, or per line of a created object."""
+    can_undo: bool
+    undo_reason: str
+    """Why the step cannot be undone."""
+
+
+class PlanView(Model):
+    """A plan as shown to an approver."""
+
+    digest: str
+    """Digest of the stored plan, to send with a decision. It cannot be recomputed from this redacted view."""
+    runbook: str
+    cause: str
+    risk: str
+    steps: list[StepView]
+    blast_radius: str
+    approval_reason: str
+    proposal_only: bool
+    proposal_reason: str
+    verification_seconds: int
+    settle_seconds: int
+
+
+def build_plan_view(plan: Plan) -> PlanView:
+    """Build the view of a plan, with credentials redacted."""
+    verification = plan.verification
+    view = PlanView(
+        digest=plan.digest,
+        runbook=plan.runbook,
+        cause=plan.cause,
+        risk=plan.risk,
+        steps=[_build_step_view(step) for step in plan.steps],
+        blast_radius=describe_blast_radius(plan),
+        approval_reason=plan.approval_reason or "",
+        proposal_only=plan.proposal_only,
+        proposal_reason=plan.proposal_reason,
+        verification_seconds=verification.window_seconds,
+        settle_seconds=min(verification.settle_seconds, verification.window_seconds),
+    )
+    return redact(view)
+
+
+def _build_step_view(step: Step) -> StepView:
+    return StepView(
+        action=step.action,
+        verb=step.verb,
+        target=f"{step.target}/{step.subresource}" if step.subresource else str(step.target),
+        summary=step.summary,
+        diff=[[DiffLine(mark=mark, text=text) for mark, text in hunk] for hunk in written(step)],
+        can_undo=step.undo.possible,
+        undo_reason=step.undo.reason,
+    )

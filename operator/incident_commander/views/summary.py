@@ -1,0 +1,67 @@
+"""An Incident as one row of a list."""
+
+from __future__ import annotations
+
+from incident_commander.api.incident import Incident, Outcome, Phase
+from incident_commander.api.meta import Model, Timestamp
+from incident_commander.api.outcomes import Tone
+from incident_commander.api.statement import Severity
+from incident_commander.history.audience import redact_for_audience
+from incident_commander.history.reports.verdicts import verdict
+from incident_commander.history.words.story import opened_at
+
+
+class IncidentSummary(Model):
+    """The fields needed to list, filter and sort Incidents."""
+
+    namespace: str
+    name: str
+    uid: str
+    severity: Severity
+    phase: Phase
+    outcome: Outcome | None
+    verdict: str
+    tone: Tone
+    target: str
+    alert: str
+    cause: str
+    confidence: int | None
+    action: str
+    votes: str
+    claimed_by: str | None
+    root_incident: str | None
+    """Namespace/name of the Incident that this one is an effect of."""
+    opened_at: Timestamp | None
+    finished_at: Timestamp | None
+    approve_by: Timestamp | None
+    """The approval deadline, while a plan awaits approval."""
+
+
+def build_summary(incident: Incident) -> IncidentSummary:
+    """Build the redacted summary of an Incident."""
+    meta, spec, status = incident.metadata, incident.spec, incident.status
+    text, tone = verdict(incident)
+    summary = IncidentSummary(
+        namespace=meta.namespace or "",
+        name=meta.name,
+        uid=meta.uid,
+        severity=spec.severity,
+        phase=status.phase,
+        outcome=status.outcome,
+        verdict=text,
+        tone=tone,
+        target=status.target or (spec.target_ref.short if spec.target_ref else ""),
+        alert=status.alert,
+        cause=status.cause,
+        confidence=status.confidence,
+        action=status.action,
+        votes=status.votes,
+        claimed_by=spec.claim.by if spec.claim else None,
+        root_incident=status.cascade.incident if status.cascade else None,
+        opened_at=opened_at(incident),
+        finished_at=status.finished_at,
+        approve_by=status.approval.expires_at if status.approval and status.phase is Phase.AWAITING_APPROVAL else None,
+    )
+    # Clients address the Incident by these fields, so redaction must not alter them.
+    identity = summary.model_dump(include={"namespace", "name", "uid"})
+    return redact_for_audience(summary, incident).model_copy(update=identity)
