@@ -69,7 +69,7 @@ bench-reliability: $(STAMP) ## how often hypotheses of each confidence are right
 	@$(BIN)/python -m bench.reliability $(PREDICTIONS) $(TRUTH)
 
 bench-cases: $(STAMP) ## diagnose every case under DIR, and print the verdict beside the right one (ARGS="-o json")
-	@$(BIN)/python -m bench.cases $(or $(DIR),bench/public-reports.tar.xz) $(ARGS)
+	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/public-reports-1.tar.xz) $(ARGS)
 
 image: ## the container image, by Docker, else by buildah (IMAGE=name:tag)
 	@if docker info >/dev/null 2>&1; then docker build --tag "$(IMAGE)" $(addprefix --build-arg=,$(IMAGE_ARGS)) .; \

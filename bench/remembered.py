@@ -64,7 +64,7 @@ _FEW, _HANDFULS = 8, 100
 _USUAL, _WIDTH = 3, 110
 """Percent of texts, from which on a term is usual, and characters of a line."""
 _ROOT = Path(__file__).resolve().parents[1]
-_ARCHIVES = ("public-reports", "small-systems")
+_ARCHIVES = ("public-reports-1", "recorded-outages-1")
 _THEN = datetime(2025, 1, 1, tzinfo=UTC)
 _ANY = Incident.model_construct()
 """What is compared stands beside it."""
@@ -227,7 +227,7 @@ def questions() -> list[Question]:
     with tempfile.TemporaryDirectory() as place:
         asked: list[tuple[Path, Expected]] = []
         for name in _ARCHIVES:
-            with tarfile.open(_ROOT / "bench" / f"{name}.tar.xz") as archive:
+            with tarfile.open(_ROOT / "bench" / "data" / f"{name}.tar.xz") as archive:
                 archive.extractall(Path(place) / name, filter="data")
             asked += cases_in(Path(place) / name)[0]
         with ProcessPoolExecutor(2, mp_context=get_context("fork")) as pool:
