@@ -8,7 +8,6 @@ import subprocess
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import cache
 from pathlib import Path
 
 from tests.controlplane import published
@@ -79,7 +78,7 @@ def _built() -> Assets | None:
     programs = etcd / "etcd", kubernetes / "kube-apiserver", kubernetes / "kube-controller-manager"
     if not all(os.access(program, os.X_OK) for program in programs):
         return None
-    return Assets(*programs, _kubectl(kubernetes), "built from Go modules")
+    return Assets(*programs, _kubectl(kubernetes), "e2e/cluster/binaries")
 
 
 def _fetch(progress: Callable[[str], None]) -> bool:
@@ -108,11 +107,6 @@ def _build(progress: Callable[[str], None]) -> str:
 
 def _cache() -> list[Path]:
     """The bin folder of each module."""
-    return _cache_under(os.environ.get("XDG_CACHE_HOME"))
-
-
-@cache
-def _cache_under(_home: str | None) -> list[Path]:
     command = [sys.executable, str(_BINARIES), *_MODULES, "--where"]
     return [Path(line) for line in subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()]
 
