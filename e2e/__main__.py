@@ -13,7 +13,7 @@ from collections.abc import Awaitable
 from pathlib import Path
 
 from e2e import outages
-from e2e.harness import report, scenario, suite
+from e2e.harness import report, runner, scenario
 from e2e.harness.manifests import OUT
 from e2e.harness.waiting import Failure
 
@@ -67,7 +67,7 @@ def main(arguments: list[str]) -> int:
             return 0
         if options.bundles is not None and options.bundles.exists():
             raise Failure(f"{options.bundles} is there already; --bundles needs a new folder")
-        playing = suite.run(scenarios, by_chart=options.chart, whole=not names, bundles=options.bundles)
+        playing = runner.run(scenarios, by_chart=options.chart, whole=not names, bundles=options.bundles)
         return asyncio.run(_run(playing))
     except Failure as failure:
         print(f"e2e: {failure}", file=sys.stderr)

@@ -78,11 +78,8 @@ async def _play(outages: Sequence[Outage], bundles: Path | None) -> int:
 
 
 def _scene(outage: Outage) -> Scenario:
-    async def nothing(_: Stage) -> None:
-        """The outage is played by ours."""
-
     flags = {"alone": False, "core": False, "local": False, "about_nodes": False, "outage_image": False}
-    return Scenario(outage.name, "", outage.title, messages=False, folder=outage.folder, play=nothing, **flags)
+    return Scenario(outage.name, "", outage.title, messages=False, folder=outage.folder, **flags)
 
 
 async def _play_one(suite: Suite, scene: Scenario, outage: Outage, slots: asyncio.Semaphore) -> Played:

@@ -4,19 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import replace
-from typing import TYPE_CHECKING
 
 from e2e.harness import dashboards, grants, rules
 from e2e.harness.api import INCIDENTS, Json
 from e2e.harness.manifests import OUT
 from e2e.harness.people import REPORTER
 from e2e.harness.result import Result
+from e2e.harness.suite import Suite
 from e2e.harness.waiting import Failure
 from incident_commander.api.incident import Outcome
 from incident_commander.api.names import OPERATOR_NAMESPACE
-
-if TYPE_CHECKING:
-    from e2e.harness.suite import Suite
 
 _FIXED = 5
 """A series that begins with its first observation has no rate yet: panels of durations need some more."""

@@ -3,16 +3,12 @@
 from __future__ import annotations
 
 import importlib
-from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING
+from types import ModuleType
 
 from e2e.harness.manifests import ROOT
 from e2e.harness.waiting import Failure
-
-if TYPE_CHECKING:
-    from e2e.harness.stage import Stage
 
 FOLDER = ROOT / "e2e" / "scenarios"
 
@@ -38,7 +34,6 @@ class Scenario:
     outage_image: bool
     messages: bool
     folder: Path
-    play: Callable[[Stage], Awaitable[None]]
 
 
 def find(names: list[str], *, everything: bool = False) -> list[Scenario]:
@@ -53,11 +48,16 @@ def find(names: list[str], *, everything: bool = False) -> list[Scenario]:
     return sorted(scenarios, key=lambda s: (s.alone, s.letter, s.name))
 
 
+def import_script(folder: Path) -> ModuleType:
+    """Import a scenario's ``scenario.py``, which defines ``async def play(stage)``."""
+    return importlib.import_module(f"e2e.scenarios.{folder.name}.scenario")
+
+
 def _load(name: str, folder: Path) -> Scenario:
-    module = importlib.import_module(f"e2e.scenarios.{folder.name}.scenario")
+    module = import_script(folder)
     title = (module.__doc__ or "").strip().splitlines()[0].rstrip(".")
     alone, core = getattr(module, "ALONE", False), getattr(module, "CORE", False)
     outage, messages = getattr(module, "OUTAGE_IMAGE", False), getattr(module, "MESSAGES", False)
     about_nodes = getattr(module, "ABOUT_NODES", False)
     local = about_nodes or getattr(module, "LOCAL", False)
-    return Scenario(name, module.LETTER, title, alone, core, local, about_nodes, outage, messages, folder, module.play)
+    return Scenario(name, module.LETTER, title, alone, core, local, about_nodes, outage, messages, folder)

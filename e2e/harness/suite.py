@@ -12,27 +12,25 @@ from contextlib import AsyncExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
-from e2e.harness import beside, chart, evidence, examination, report, volume
+from e2e.harness import beside, chart, evidence, volume
 from e2e.harness.api import INCIDENTS, Api, Json
 from e2e.harness.audit import AuditLog
 from e2e.harness.bundles import Recorded, Recorder
 from e2e.harness.channels import Channels, channels
-from e2e.harness.cluster import MARK, Cluster, bring_up, have_outage_image, take_down, take_possession
+from e2e.harness.cluster import MARK, Cluster, have_outage_image, take_possession
 from e2e.harness.identities import Identities
 from e2e.harness.install import install, uninstall
-from e2e.harness.manifests import OUT, ROOT
+from e2e.harness.manifests import OUT
 from e2e.harness.monitoring import Monitoring, of_local_cluster
 from e2e.harness.operator import Operator, operator
 from e2e.harness.people import MEMBERS, People, grant, grant_reporter, people
 from e2e.harness.registry import EmptyRegistry
-from e2e.harness.result import Result, exit_code
-from e2e.harness.scenario import Scenario, find
+from e2e.harness.result import Result
+from e2e.harness.scenario import Scenario, import_script
 from e2e.harness.stage import Stage
 from e2e.harness.waiting import Failure, SetupTimeout, Teller
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 
-TOGETHER = 4 * (os.cpu_count() or 1)
-"""Scenarios at a time. More pods than this begin so slowly that deadlines pass which have nothing to do with us."""
 SCENARIO_SECONDS = 1200
 """For one scenario with all its waits: a leak takes ten minutes until its alert."""
 _OF_NO_NAMESPACE = (
@@ -105,7 +103,7 @@ class Suite:
         result = Result(scenario)
         try:
             async with asyncio.timeout(SCENARIO_SECONDS):
-                await scenario.play(stage)
+                await import_script(scenario.folder).play(stage)
                 await stage.common_checks()
         except Recorded:
             result.recorded = True
@@ -169,57 +167,6 @@ def _writes_recorded(incident: Json) -> int:
     attempts = incident.get("status", {}).get("execution", {}).get("attempts", [])
     steps = [step for attempt in attempts for step in attempt["steps"] if step["verb"] != "None"]
     return sum({"Applied": 1, "Undone": 2}.get(step["outcome"], 0) for step in steps)
-
-
-async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bundles: Path | None = None) -> int:
-    """Play them all, on pods of the chart or on processes of this machine; answers the exit code.
-
-    ``whole``: nothing was left out, so that every granted right must have been used. ``bundles``: break only, and
-    record the evidence of each there.
-    """
-    say = Teller()
-    results: list[Result] = []
-    async with AsyncExitStack() as stack:
-        cluster = await bring_up(say)
-        stack.push_async_callback(take_down, cluster, say)
-        if not cluster.local and (left := [scenario.name for scenario in scenarios if scenario.local]):
-            say(f"left out, as they need the project's local cluster: {', '.join(left)}")
-            scenarios, whole = [scenario for scenario in scenarios if not scenario.local], False
-        if by_chart and (left := [scenario.name for scenario in scenarios if scenario.messages]):
-            say(f"left out, as pods do not reach who takes the messages: {', '.join(left)}")
-            scenarios = [scenario for scenario in scenarios if not scenario.messages]
-        suite = await prepare(stack, cluster, scenarios, say, by_chart=by_chart, bundles=bundles)
-        together = [scenario for scenario in scenarios if not scenario.alone]
-        say(f"playing together: {', '.join(s.name for s in together) or 'none'}")
-        slots = asyncio.Semaphore(TOGETHER)
-        results += await asyncio.gather(*(suite.play(scenario, slots) for scenario in together))
-        for scenario in scenarios:
-            if scenario.alone:
-                results.append(await suite.play(scenario, slots))
-        if any(result.setup_timed_out for result in results):
-            say("unused RBAC permissions are not checked: a scenario timed out during set-up")
-            whole = False
-        trouble = (
-            ""
-            if bundles
-            else await examination.examine(
-                suite, results, whole=whole, everything=len(results) == len(find([], everything=True))
-            )
-        )
-        where = "the local cluster" if cluster.local else "the cluster of KUBECONFIG"
-        report.write(results, OUT, where, say.elapsed())
-        print(f"\n{report.table(results)}\n", flush=True)
-    failed = [result.scenario.name for result in results if result.failure]
-    for result in results:
-        if result.failure:
-            # Whole above, among much else; whoever has the end of the output only needs the reason too.
-            say.named(result.scenario.name)(f"FAILED: {result.failure[:1500]}")
-    say(f"reports: {OUT.relative_to(ROOT)}/report.md, junit.xml; Incidents and logs beside them")
-    if trouble:
-        say(f"FAILED: {trouble}")
-    verdict = f"{len(failed)} of {len(results)} failed: {', '.join(failed)}" if failed else f"{len(results)} passed"
-    say(f"{verdict} in {say.elapsed():.0f} s")
-    return exit_code(results, suite_failed=bool(trouble))
 
 
 async def prepare(

@@ -1,0 +1,71 @@
+"""Runs the scenarios, concurrently where possible, and reports the results."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import Sequence
+from contextlib import AsyncExitStack
+from pathlib import Path
+
+from e2e.harness import examination, report
+from e2e.harness.cluster import bring_up, take_down
+from e2e.harness.manifests import OUT, ROOT
+from e2e.harness.result import Result, exit_code
+from e2e.harness.scenario import Scenario, find
+from e2e.harness.suite import prepare
+from e2e.harness.waiting import Teller
+
+TOGETHER = 4 * (os.cpu_count() or 1)
+"""Scenarios at a time. More pods than this begin so slowly that deadlines pass which have nothing to do with us."""
+
+
+async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bundles: Path | None = None) -> int:
+    """Play them all, on pods of the chart or on processes of this machine; answers the exit code.
+
+    ``whole``: nothing was left out, so that every granted right must have been used. ``bundles``: break only, and
+    record the evidence of each there.
+    """
+    say = Teller()
+    results: list[Result] = []
+    async with AsyncExitStack() as stack:
+        cluster = await bring_up(say)
+        stack.push_async_callback(take_down, cluster, say)
+        if not cluster.local and (left := [scenario.name for scenario in scenarios if scenario.local]):
+            say(f"left out, as they need the project's local cluster: {', '.join(left)}")
+            scenarios, whole = [scenario for scenario in scenarios if not scenario.local], False
+        if by_chart and (left := [scenario.name for scenario in scenarios if scenario.messages]):
+            say(f"left out, as pods do not reach who takes the messages: {', '.join(left)}")
+            scenarios = [scenario for scenario in scenarios if not scenario.messages]
+        suite = await prepare(stack, cluster, scenarios, say, by_chart=by_chart, bundles=bundles)
+        together = [scenario for scenario in scenarios if not scenario.alone]
+        say(f"playing together: {', '.join(s.name for s in together) or 'none'}")
+        slots = asyncio.Semaphore(TOGETHER)
+        results += await asyncio.gather(*(suite.play(scenario, slots) for scenario in together))
+        for scenario in scenarios:
+            if scenario.alone:
+                results.append(await suite.play(scenario, slots))
+        if any(result.setup_timed_out for result in results):
+            say("unused RBAC permissions are not checked: a scenario timed out during set-up")
+            whole = False
+        trouble = (
+            ""
+            if bundles
+            else await examination.examine(
+                suite, results, whole=whole, everything=len(results) == len(find([], everything=True))
+            )
+        )
+        where = "the local cluster" if cluster.local else "the cluster of KUBECONFIG"
+        report.write(results, OUT, where, say.elapsed())
+        print(f"\n{report.table(results)}\n", flush=True)
+    failed = [result.scenario.name for result in results if result.failure]
+    for result in results:
+        if result.failure:
+            # Whole above, among much else; whoever has the end of the output only needs the reason too.
+            say.named(result.scenario.name)(f"FAILED: {result.failure[:1500]}")
+    say(f"reports: {OUT.relative_to(ROOT)}/report.md, junit.xml; Incidents and logs beside them")
+    if trouble:
+        say(f"FAILED: {trouble}")
+    verdict = f"{len(failed)} of {len(results)} failed: {', '.join(failed)}" if failed else f"{len(results)} passed"
+    say(f"{verdict} in {say.elapsed():.0f} s")
+    return exit_code(results, suite_failed=bool(trouble))
