@@ -6,8 +6,10 @@ VENV := .venv
 BIN := $(VENV)/bin
 STAMP := $(VENV)/.installed
 SEED ?=
-# Two more than there are cores: functional tests wait most of their time. What is run together: tests/units.py.
-TEST_WORKERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 2)
+TEST_WORKERS ?= $(shell getconf _NPROCESSORS_ONLN)
+# Functional tests often wait, so they get more workers than there are cores. tests/units.py groups them.
+EXTERNAL_WORKERS ?= $(shell expr $(TEST_WORKERS) + 2)
+PYTEST = $(BIN)/python -m pytest --dist=loadscope
 VERSION := $(shell sed -n 's/^version = "\(.*\)"/\1/p' pyproject.toml)
 IMAGE ?= incident-commander:$(VERSION)
 IMAGE_ARGS = VERSION=$(VERSION) REVISION=$(shell git rev-parse HEAD 2>/dev/null)
@@ -33,9 +35,15 @@ venv: $(STAMP) ## set up .venv from the locks
 demo: $(STAMP) ## two incidents from alert to verified fix, without a cluster (SEED=7 repeats exactly)
 	@$(BIN)/incident-commander demo $(if $(SEED),--seed $(SEED))
 
-test: $(STAMP) ## unit, simulation, chart and functional tests (gets an API server and Helm meanwhile, see out/programs.log)
-	@getting=$$($(BIN)/python -m tests.programs); trap 'kill -- -$$getting 2> /dev/null || true' EXIT; \
-	$(BIN)/python -m pytest --numprocesses=$(TEST_WORKERS) --dist=loadscope $(ARGS)
+test: $(STAMP) ## run the unit and simulation tests; needs only Python (ARGS goes to pytest)
+	@$(PYTEST) --suite=python --numprocesses=$(TEST_WORKERS) $(ARGS)
+
+test-all: ## run all tests; installs an API server, Helm, PostgreSQL and models (log: out/programs.log)
+test-external: ## run only the tests that `make test` omits
+test-external: SUITE = --suite=external
+test-all test-external: $(STAMP)
+	@installer=$$($(BIN)/python -m tests.programs); trap 'kill -- -$$installer 2> /dev/null || true' EXIT; \
+	$(PYTEST) $(SUITE) --numprocesses=$(EXTERNAL_WORKERS) $(ARGS)
 
 lint: $(STAMP) ## ruff, mypy --strict, import contracts
 	@echo "==> ruff" && $(BIN)/ruff check . && $(BIN)/ruff format --check .
@@ -124,7 +132,7 @@ lock: $(STAMP) ## renew requirements/*.txt from pyproject.toml (UPGRADE=1: to th
 	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
 
-.PHONY: help venv demo test lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
+.PHONY: help venv demo test test-all test-external lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
 .PHONY: generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes

@@ -5,7 +5,7 @@ import os
 import yaml
 from hypothesis import settings
 
-pytest_plugins = ["tests.units", "tests.controlplane.fixtures", "tests.functional.installed"]
+pytest_plugins = ["tests.python_only", "tests.units", "tests.controlplane.fixtures", "tests.functional.installed"]
 
 # Charts and CRDs are read in thousands of lines: libyaml, which the product uses, takes a twentieth of the time.
 yaml.SafeLoader = yaml.CSafeLoader

@@ -29,7 +29,7 @@ jobs:
           key: go-programs-${{ hashFiles('e2e/cluster/modules/*/go.sum') }}
       - run: make lint
       - run: sudo apt-get update && sudo apt-get install --yes prometheus && sudo systemctl disable --now prometheus
-      - run: make test
+      - run: make test-all
   kind:
     runs-on: ubuntu-24.04
     timeout-minutes: 90

@@ -52,7 +52,9 @@ def fresh_namespace(control_plane: ControlPlane) -> Iterator[str]:
     control_plane.request("DELETE", f"/api/v1/namespaces/{name}")
 
 
-def pytest_report_header(config: pytest.Config) -> str:
+def pytest_report_header(config: pytest.Config) -> str | None:
+    if config.getoption("suite", None) == "python":
+        return None
     found = find()
     coming = programs.api_server_is_to_come()
     return f"control plane: {'being got, see out/programs.log' if coming else found}"

@@ -1,7 +1,7 @@
 """Small models that really answer, served on loopback by llama.cpp as OpenAI's API: one writes, one embeds texts.
 
 `python -m tests.realmodel` gets all into ~/.cache/incident-commander, once: llama.cpp from conda-forge by
-micromamba or conda, and the models from Hugging Face. `make test` does so in the background.
+micromamba or conda, and the models from Hugging Face. `make test-all` does so in the background.
 """
 
 from __future__ import annotations

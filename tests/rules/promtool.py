@@ -13,7 +13,7 @@ from tests.controlplane import debian
 
 
 def find(progress: Callable[[str], None] = print) -> str | None:
-    """The program; with CI=true, or as `make test` calls it, installed when it is missing. None: not to be had here."""
+    """Return the path of promtool, or None. With CI=true, install it if it is missing."""
     found = shutil.which("promtool")
     if found is None and os.environ.get("CI") == "true":
         return get(progress)
@@ -26,7 +26,7 @@ def required() -> str:
     found = find()
     if found is None:
         assert os.environ.get("CI") != "true", "promtool could not be installed"
-        pytest.skip("no promtool: apt-get install prometheus, or `make test`")
+        pytest.skip("no promtool: apt-get install prometheus, or `make test-all`")
     return found
 
 

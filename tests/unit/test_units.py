@@ -13,6 +13,7 @@ from types import SimpleNamespace
 import pytest
 
 from tests import programs, units
+from tests.programs import wait
 
 ROOT = Path(__file__).resolve().parents[2]
 CONTRACT, ACTIONS, ALONE = (
@@ -102,5 +103,5 @@ print(programs.begin())
     subprocess.run([sys.executable, "-c", begins], cwd=ROOT, check=True, stdout=subprocess.PIPE)
     assert programs.being_got()
     (tmp_path / "until").write_text("now")
-    programs.wait()
+    wait()
     assert not programs.being_got()

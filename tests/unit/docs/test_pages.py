@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-import os
 import re
-import shutil
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 import yaml
-
-from tests.controlplane import debian
 
 ROOT = Path(__file__).resolve().parents[3]
 DOCS = sorted([*ROOT.glob("docs/**/*.md"), ROOT / "README.md", *ROOT.glob("charts/*/README.md")])
@@ -59,22 +54,3 @@ def test_every_file_that_is_named_is_there(page: Path) -> None:
     assert not [
         name for name in ours if not name.startswith(made) and not any((above / name).exists() for above in _ABOVE)
     ]
-
-
-def amtool() -> str:
-    """Alertmanager's own tool. Where it is not to be had the test skips; with CI=true it is installed."""
-    if shutil.which("amtool") is None:
-        if not os.environ.get("CI"):
-            pytest.skip("no amtool on PATH; it comes with Alertmanager")
-        debian.install(["prometheus-alertmanager"])
-    return "amtool"
-
-
-def test_alertmanager_accepts_the_configuration_that_is_to_be_pasted(tmp_path: Path) -> None:
-    found = list(blocks("alertmanager"))
-    assert found
-    for number, (_, text) in enumerate(found):
-        file = tmp_path / f"{number}.yml"
-        file.write_text(text)
-        ran = subprocess.run([amtool(), "check-config", str(file)], capture_output=True, text=True, check=False)
-        assert ran.returncode == 0, ran.stdout + ran.stderr

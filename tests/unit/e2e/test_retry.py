@@ -44,13 +44,29 @@ def test_any_other_failure_prevents_the_retry() -> None:
     [(0, 0, 1, 0), (1, 0, 1, 1), (EXIT_SETUP_TIMEOUT, 0, 2, 0), (EXIT_SETUP_TIMEOUT, EXIT_SETUP_TIMEOUT, 2, 1)],
 )
 def test_ci_script(tmp_path: Path, first: int, retry: int, runs: int, expected: int) -> None:
+    result = run_ci(tmp_path, first, retry)
+    assert (result.stdout.count("SUITE"), result.returncode) == (runs, expected)
+
+
+def test_ci_runs_each_target_once(tmp_path: Path) -> None:
+    targets = [line.split()[1] for line in run_ci(tmp_path).stdout.splitlines() if line.startswith("MAKE")]
+    assert sorted(targets) == ["lint", "test", "test-external", "venv"]
+
+
+@pytest.mark.parametrize("target", ["venv", "lint", "test", "test-external"])
+def test_ci_fails_if_any_target_fails(tmp_path: Path, target: str) -> None:
+    result = run_ci(tmp_path, failing=target)
+    assert result.returncode == 1
+    assert f"    {target} FAILED" in result.stdout
+
+
+def run_ci(tmp_path: Path, first: int = 0, retry: int = 0, failing: str = "") -> subprocess.CompletedProcess[str]:
     shutil.copytree(ROOT / ".ci", tmp_path / ".ci")
     stubs = tmp_path / ".venv" / "bin"
     stubs.mkdir(parents=True)
     suite = f'echo SUITE; [ "$3" = --failed ] && exit {retry}; exit {first}'
-    for name, script in (("make", "true"), ("python", suite)):
+    for name, script in (("make", f'echo "MAKE $1"; [ "$1" != "{failing}" ]'), ("python", suite)):
         (stubs / name).write_text(f"#!/bin/sh\n{script}\n")
         (stubs / name).chmod(0o755)
     env = {"PATH": f"{stubs}:{os.environ['PATH']}"}
-    result = subprocess.run([tmp_path / ".ci" / "run"], env=env, capture_output=True, text=True, check=False)
-    assert (result.stdout.count("SUITE"), result.returncode) == (runs, expected)
+    return subprocess.run([tmp_path / ".ci" / "run"], env=env, capture_output=True, text=True, check=False)

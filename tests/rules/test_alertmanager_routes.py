@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import shutil
 import subprocess
 from pathlib import Path
 from typing import Any
@@ -9,7 +11,8 @@ from typing import Any
 import pytest
 import yaml
 
-from tests.unit.docs.test_pages import amtool, blocks
+from tests.controlplane import debian
+from tests.unit.docs.test_pages import blocks
 
 OURS = "incident-commander"
 TEAMS: dict[str, list[dict[str, Any]]] = {
@@ -35,6 +38,25 @@ ALERTS = {
     "Watchdog": {"severity": "none"},
     "InfoInhibitor": {"severity": "none", "namespace": "shop"},
 }
+
+
+def amtool() -> str:
+    """Alertmanager's own tool. Where it is not to be had the test skips; with CI=true it is installed."""
+    if shutil.which("amtool") is None:
+        if not os.environ.get("CI"):
+            pytest.skip("no amtool on PATH; it comes with Alertmanager")
+        debian.install(["prometheus-alertmanager"])
+    return "amtool"
+
+
+def test_alertmanager_accepts_the_configuration_that_is_to_be_pasted(tmp_path: Path) -> None:
+    found = list(blocks("alertmanager"))
+    assert found
+    for number, (_, text) in enumerate(found):
+        file = tmp_path / f"{number}.yml"
+        file.write_text(text)
+        ran = subprocess.run([amtool(), "check-config", str(file)], capture_output=True, text=True, check=False)
+        assert ran.returncode == 0, ran.stdout + ran.stderr
 
 
 def told(folder: Path, config: dict[str, Any], alert: str) -> list[str]:
