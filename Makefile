@@ -1,4 +1,4 @@
-# Every target works on a fresh machine with git, make and python3: .venv is made when it is missing.
+# Targets create .venv when it is missing, so a fresh machine needs only git, make and python3 to start.
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 PYTHON ?= python3
@@ -13,13 +13,13 @@ PYTEST = $(BIN)/python -m pytest --dist=loadscope
 VERSION := $(shell sed -n 's/^version = "\(.*\)"/\1/p' pyproject.toml)
 IMAGE ?= incident-commander:$(VERSION)
 IMAGE_ARGS = VERSION=$(VERSION) REVISION=$(shell git rev-parse HEAD 2>/dev/null)
-# Tests start hundreds of processes: without bytecode each would compile all that it imports, some seconds a time.
+# Tests start hundreds of Python processes. Without cached bytecode, each spends seconds compiling its imports.
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
 
-help: ## show this text
-	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-14s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+help: ## list the targets
+	@awk -F':.*## ' '/^[a-z0-9-]+:.*## /{printf "  make %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
 
 $(STAMP): requirements/bootstrap.txt requirements/dev.txt pyproject.toml
 	@echo "==> setting up $(VENV) (once)"
@@ -30,9 +30,9 @@ $(STAMP): requirements/bootstrap.txt requirements/dev.txt pyproject.toml
 	@$(BIN)/uv pip install --python $(BIN)/python --no-deps --no-build-isolation --editable . --quiet
 	@touch $@
 
-venv: $(STAMP) ## set up .venv from the locks
+venv: $(STAMP) ## create .venv from the lock files
 
-demo: $(STAMP) ## two incidents from alert to verified fix, without a cluster (SEED=7 repeats exactly)
+demo: $(STAMP) ## simulate two incidents without a cluster (SEED=7 makes the run repeatable)
 	@$(BIN)/incident-commander demo $(if $(SEED),--seed $(SEED))
 
 test: $(STAMP) ## run the unit and simulation tests; needs only Python (ARGS goes to pytest)
@@ -45,15 +45,15 @@ test-all test-external: $(STAMP)
 	@installer=$$($(BIN)/python -m tests.programs); trap 'kill -- -$$installer 2> /dev/null || true' EXIT; \
 	$(PYTEST) $(SUITE) --numprocesses=$(EXTERNAL_WORKERS) $(ARGS)
 
-lint: $(STAMP) ## ruff, mypy --strict, import contracts
+lint: $(STAMP) ## run ruff, mypy --strict and the import contracts
 	@echo "==> ruff" && $(BIN)/ruff check . && $(BIN)/ruff format --check .
 	@echo "==> mypy" && $(BIN)/mypy
 	@echo "==> import contracts" && $(BIN)/lint-imports
 
-format: $(STAMP) ## ruff --fix and ruff format
+format: $(STAMP) ## run ruff --fix and ruff format
 	@$(BIN)/ruff check --fix . && $(BIN)/ruff format .
 
-generate: $(STAMP) dashboards ## make again what is made from code: crds, docs/reference, dashboards, runbooks/escalate-*, the diagnosis' tables
+generate: $(STAMP) dashboards ## regenerate CRDs, reference docs, dashboards, escalation Runbooks and diagnosis tables
 	@$(BIN)/python -m generators.crds
 	@$(BIN)/python -m incident_agents.diagnosis.contents
 	@$(BIN)/python -m generators.runbooks
@@ -61,72 +61,72 @@ generate: $(STAMP) dashboards ## make again what is made from code: crds, docs/r
 	@$(BIN)/python -m tests.unit.diagnosis.captured_cases
 	@$(BIN)/python -m generators.picture
 
-picture: $(STAMP) ## docs/demo.svg, the README's picture of the demo
+picture: $(STAMP) ## regenerate docs/demo.svg for the README
 	@$(BIN)/python -m generators.picture
 
-dashboards: $(STAMP) ## the chart's Grafana dashboards, made from generators/dashboards
+dashboards: $(STAMP) ## regenerate the chart's Grafana dashboards
 	@$(BIN)/python -m generators.dashboards
 
-bench: $(STAMP) ## measure speed, writes, memory, storms, logs, series, correlation; prints a table and writes JSON
+bench: $(STAMP) ## run the performance benchmarks; prints a table and writes out/bench.json
 	@$(BIN)/python -m bench
 
-bench-diagnosis: $(STAMP) ## diagnose every bundle under BUNDLES=DIR; predictions go to OUT=FILE (WITHOUT=extra,events: as if they had not been saved)
+bench-diagnosis: $(STAMP) ## diagnose the bundles in BUNDLES=DIR and write OUT=FILE (WITHOUT=extra,events omits evidence)
 	@$(BIN)/python -m bench.diagnosis $(BUNDLES) -o $(or $(OUT),out/predictions.jsonl) $(if $(WITHOUT),--without $(WITHOUT))
 
-bench-reliability: $(STAMP) ## how often hypotheses of each confidence are right, by PREDICTIONS=FILE of bench-diagnosis and TRUTH=FILE
+bench-reliability: $(STAMP) ## report accuracy by confidence (PREDICTIONS=FILE from bench-diagnosis, TRUTH=FILE)
 	@$(BIN)/python -m bench.reliability $(PREDICTIONS) $(TRUTH)
 
-bench-cases: $(STAMP) ## diagnose every case under DIR, and print the verdict beside the right one (ARGS="-o json")
+bench-cases: $(STAMP) ## score the diagnosis on the labelled cases in DIR (ARGS="-o json")
 	@$(BIN)/python -m bench.cases $(or $(DIR),bench/data/public-reports-1.tar.xz) $(ARGS)
 
-image: ## the container image, by Docker, else by buildah (IMAGE=name:tag)
+image: ## build the container image with Docker or buildah (IMAGE=name:tag)
 	@if docker info >/dev/null 2>&1; then docker build --tag "$(IMAGE)" $(addprefix --build-arg=,$(IMAGE_ARGS)) .; \
 	else e2e/cluster/load-image "$(IMAGE)" --build . --only-build $(addprefix --build-arg=,$(IMAGE_ARGS)); fi
 
-release: $(STAMP) ## wheel, chart, SBOM, image, notes and checksums of the last commit, into dist/ (TAG=v1.2.3: only for that version)
+release: $(STAMP) ## build all release artefacts of the last commit into dist/ (TAG=v1.2.3 checks the version)
 	@$(BIN)/python -m release $(if $(TAG),--tag $(TAG))
 
-wheel: $(STAMP) ## of a release the Python package alone
+wheel: $(STAMP) ## build only the Python wheel
 	@$(BIN)/python -m release wheel
 
-chart-package: $(STAMP) ## of a release the Helm chart alone (needs helm)
+chart-package: $(STAMP) ## build only the Helm chart package (needs Helm)
 	@$(BIN)/python -m release chart
 
-sbom: $(STAMP) ## of a release the wheel and the CycloneDX list of what is installed with it
+sbom: $(STAMP) ## build only the wheel and its CycloneDX SBOM
 	@$(BIN)/python -m release sbom
 
-image-archive: $(STAMP) ## of a release the container image alone, by Docker or buildah
+image-archive: $(STAMP) ## build only the image archive, with Docker or buildah
 	@$(BIN)/python -m release image
 
-release-notes: $(STAMP) ## of a release the notes alone: what was committed since the last tag
+release-notes: $(STAMP) ## write release notes from the commits since the last tag
 	@$(BIN)/python -m release notes
 
-manifests: $(STAMP) ## deploy/, the chart's table of values and its schema of destinations (needs helm)
+manifests: $(STAMP) ## regenerate deploy/ and the chart's values table and schema (needs Helm)
 	@$(BIN)/python -m generators.chart_schema && $(BIN)/python -m generators.manifests && $(BIN)/python -m generators.chart_values
 
-e2e: $(STAMP) ## the core scenarios on a real cluster (any KUBECONFIG, else the project's local cluster)
+e2e: $(STAMP) ## run the core scenarios on the cluster in KUBECONFIG, or on the local cluster
 	@$(BIN)/python -m e2e
 
-e2e-failed: $(STAMP) ## only the scenarios that failed in the last run, on a fresh cluster
+e2e-failed: $(STAMP) ## rerun the scenarios that failed in the last run
 	@$(BIN)/python -m e2e --failed
 
-e2e-all: $(STAMP) ## all scenarios on a real cluster
+e2e-all: $(STAMP) ## run all scenarios
 	@$(BIN)/python -m e2e --all
 
-e2e-chart: $(STAMP) ## the core scenarios on the operator as users install it: image and chart
+e2e-chart: $(STAMP) ## run the core scenarios against the image and Helm chart
 	@$(BIN)/python -m e2e --chart
 
-e2e-lifecycle: $(STAMP) ## install, upgrade, rotate a key, uninstall, come back, and do what docs/ say, on the local cluster
+e2e-lifecycle: $(STAMP) ## test install, upgrade, key rotation, uninstall and the documented commands
 	@$(BIN)/python -m e2e.lifecycle
 
-cluster-up: ## a real single-node Kubernetes on this machine, without Docker (needs root)
+cluster-up: ## start a local single-node Kubernetes cluster without Docker (needs root)
 	@e2e/cluster/up
 
-cluster-down: ## take that cluster down again; leaves nothing
+cluster-down: ## stop the local cluster and remove its state
 	@e2e/cluster/down
 
 lock: COMPILE = $(BIN)/uv pip compile --quiet --generate-hashes --no-emit-index-url --no-header $(if $(UPGRADE),--upgrade)
-lock: $(STAMP) ## renew requirements/*.txt from pyproject.toml (UPGRADE=1: to the newest versions that it allows)
+lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selects the newest allowed versions)
 	@$(COMPILE) --universal --python-version 3.11 --extra aws --extra slack --extra postgresql --extra pdf pyproject.toml -o requirements/base.txt
 	@$(COMPILE) --universal --python-version 3.11 --all-extras pyproject.toml --group dev -o requirements/dev.txt
 	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt

@@ -1,1 +1,1 @@
-"""Figures: ``python -m bench`` prints a table and writes out/bench.json."""
+"""Benchmarks. ``python -m bench`` prints a table and writes out/bench.json."""

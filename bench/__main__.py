@@ -1,4 +1,4 @@
-"""``python -m bench``: every figure with its goal, as a table and in out/bench.json."""
+"""Run the benchmarks, print each result beside its goal, and write out/bench.json."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ _INCIDENT_SECONDS = 20
 
 
 def main(arguments: Sequence[str]) -> int:
-    """0 when every goal was met."""
+    """Run the selected benchmarks and return 0 if every goal was met."""
     parser = argparse.ArgumentParser(prog="python -m bench", description=__doc__)
-    parser.add_argument("part", nargs="*", choices=[*PARTS, []], help="only these; else all")
-    parser.add_argument("--incidents", type=int, default=20, help="how many incidents, one after the other")
-    parser.add_argument("--kept", type=int, default=10_000, help="how many ended Incidents are kept")
-    parser.add_argument("--storm-seconds", type=int, default=60, help="for each shape of storm")
+    parser.add_argument("part", nargs="*", choices=[*PARTS, []], help="benchmarks to run (default: all)")
+    parser.add_argument("--incidents", type=int, default=20, help="number of sequential incidents")
+    parser.add_argument("--kept", type=int, default=10_000, help="number of finished Incidents to retain")
+    parser.add_argument("--storm-seconds", type=int, default=60, help="duration of each storm shape")
     options = parser.parse_args(arguments)
     parts = options.part or PARTS
     began = time.monotonic()
@@ -49,8 +49,8 @@ def main(arguments: Sequence[str]) -> int:
     def say(line: str) -> None:
         print(f"[{time.monotonic() - began:6.1f} s] {line}", file=sys.stderr, flush=True)
 
-    minutes = _minutes(parts, options.incidents, options.kept, options.storm_seconds)
-    say(f"this takes about {minutes} min; figures mean something on a quiet machine only")
+    minutes = _estimate_minutes(parts, options.incidents, options.kept, options.storm_seconds)
+    say(f"this takes about {minutes} min; results are meaningful only on an idle machine")
     result: dict[str, Any] = {"machine": {"cpus": os.cpu_count(), "python": platform.python_version()}}
     measure: dict[str, tuple[str, Callable[[], Any]]] = {
         "incidents": ("incidents", lambda: incidents.run(incidents=options.incidents, say=say)),
@@ -70,20 +70,20 @@ def main(arguments: Sequence[str]) -> int:
         try:
             result[key] = run()
         except (RuntimeError, TimeoutError, OSError) as error:
-            # What was measured before, and what comes after, is worth having all the same.
+            # One failed benchmark must not discard the other results.
             say(f"{part} FAILED: {error}")
             result.setdefault("failed", {})[part] = str(error).splitlines()[0]
     result["seconds"] = round(time.monotonic() - began)
-    found = rows(result)
+    table_rows = rows(result)
     OUT.parent.mkdir(exist_ok=True)
-    OUT.write_text(json.dumps({**result, "rows": found}, indent=2) + "\n")
-    show(found, Console(width=None if sys.stdout.isatty() else COLUMNS))
+    OUT.write_text(json.dumps({**result, "rows": table_rows}, indent=2) + "\n")
+    show(table_rows, Console(width=None if sys.stdout.isatty() else COLUMNS))
     print(f"took {result['seconds']} s; written to {OUT}")
-    return 0 if all(row["met"] is not False for row in found) else 1
+    return 0 if all(row["met"] is not False for row in table_rows) else 1
 
 
-def _minutes(parts: Sequence[str], count: int, kept_count: int, storm_seconds: int) -> int:
-    """Each incident is verified for its whole window; each storm needs its objects before, and a count after."""
+def _estimate_minutes(parts: Sequence[str], count: int, kept_count: int, storm_seconds: int) -> int:
+    """Estimate the run time, including verification windows and the set-up of each storm."""
     seconds: dict[str, int] = {
         "incidents": 60 + count * _INCIDENT_SECONDS,
         "kept": 300 + kept_count // 7,

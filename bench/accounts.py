@@ -1,4 +1,4 @@
-"""Whether every alert that was acknowledged is recorded or counted in a stored Incident."""
+"""Checks that every acknowledged alert is recorded or counted in a stored Incident."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from incident_commander.intake.known import known_incident
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """What the stored Incidents say about a storm, in alerts."""
+    """Alert counts for a storm, according to the stored Incidents."""
 
     recorded: int
     """In ``spec.alerts``."""
@@ -27,18 +27,18 @@ class Account:
 
 
 def account(acknowledged: Collection[str], incidents: Sequence[dict[str, Any]]) -> Account:
-    """Of alerts of a ``flood``, by fingerprint; by number where an Incident tells counted ones apart no longer."""
+    """Reconcile acknowledged alerts with Incidents: by fingerprint, or by count where only a total is stored."""
     known = [known_incident(incident) for incident in incidents]
-    recorded = {fingerprint for one in known for fingerprint in one.alerts}
-    counted = sum(one.omitted.total for one in known)
-    told_apart = frozenset[bytes]().union(*(one.omitted.firings for one in known))
+    recorded = {fingerprint for entry in known for fingerprint in entry.alerts}
+    counted = sum(entry.omitted.total for entry in known)
+    omitted_keys = frozenset[bytes]().union(*(entry.omitted.firings for entry in known))
     starts_at = datetime.fromisoformat(STARTS_AT)
-    unknown = [f for f in acknowledged if f not in recorded and firing_key(f, starts_at) not in told_apart]
-    only_counted = counted - sum(len(one.omitted.firings) for one in known)
-    places = sum(len(one.alerts) for one in known)
+    unknown = [f for f in acknowledged if f not in recorded and firing_key(f, starts_at) not in omitted_keys]
+    only_counted = counted - sum(len(entry.omitted.firings) for entry in known)
+    recorded_count = sum(len(entry.alerts) for entry in known)
     return Account(
-        recorded=places,
+        recorded=recorded_count,
         counted=counted,
         lost=max(0, len(unknown) - only_counted),
-        again=max(0, places + counted - len(acknowledged)),
+        again=max(0, recorded_count + counted - len(acknowledged)),
     )

@@ -1,4 +1,4 @@
-"""A bundle as the operator would see it: about the target of its first alert, with the logs that it would ask for."""
+"""Restricts a bundle to the operator's view: the first alert's target and the logs it would fetch."""
 
 from __future__ import annotations
 
@@ -25,30 +25,36 @@ from incident_commander.ports import Object
 
 
 def as_alerted(bundle: Bundle, beside: Sequence[Alert]) -> Workup | None:
-    """None where no alert names an object of it. Objects, series and notes are all there, which flatters a little."""
+    """Diagnose the bundle as the operator would, or return None if no alert names one of its objects.
+
+    All objects, series and notes stay available, so the result is slightly optimistic.
+    """
     evidence = read_evidence(bundle)
     alerts = list(telling(evidence.alerts or beside)[:1])
-    named = _named(Topology(evidence.objects), alerts[0]) if alerts else None
+    named = _find_alert_target(Topology(evidence.objects), alerts[0]) if alerts else None
     if named is None:
         return None
-    target, own = target_of(named), pods_of(named, evidence.objects)
-    place = target.namespace or OPERATOR_NAMESPACE
-    seen = [pod for pod in evidence.of(kinds.POD) if fields.namespace(pod) in (place, SYSTEM) or pod in own]
-    if any(fields.namespace(ingress) == place for ingress in evidence.of(kinds.INGRESS)):
-        seen += [pod for pod in entrances.controllers(evidence.of(kinds.POD), place) if pod not in seen]
-    called = [pod for pod in called_by(own, evidence.objects) if pod in seen]
-    read = {(one.namespace, one.pod) for one in worth_reading(seen, own, True, DEFAULT_LIMITS, place, called)[0]}
+    target, target_pods = target_of(named), pods_of(named, evidence.objects)
+    namespace = target.namespace or OPERATOR_NAMESPACE
+    seen = [pod for pod in evidence.of(kinds.POD) if fields.namespace(pod) in (namespace, SYSTEM) or pod in target_pods]
+    if any(fields.namespace(ingress) == namespace for ingress in evidence.of(kinds.INGRESS)):
+        seen += [pod for pod in entrances.controllers(evidence.of(kinds.POD), namespace) if pod not in seen]
+    called = [pod for pod in called_by(target_pods, evidence.objects) if pod in seen]
+    read = {
+        (source.namespace, source.pod)
+        for source in worth_reading(seen, target_pods, True, DEFAULT_LIMITS, namespace, called)[0]
+    }
     logs = entrances.narrowed(
-        [log for log in evidence.logs if (log.namespace, log.pod) in read], evidence.objects, place
+        [log for log in evidence.logs if (log.namespace, log.pod) in read], evidence.objects, namespace
     )
     incident = Incident(
-        metadata=ObjectMeta(name="case", namespace=place), spec=IncidentSpec(alerts=alerts, target_ref=target)
+        metadata=ObjectMeta(name="case", namespace=namespace), spec=IncidentSpec(alerts=alerts, target_ref=target)
     )
     return work_up(replace(evidence, target=target, logs=tuple(logs)), incident, evidence.captured_at)
 
 
-def _named(topology: Topology, alert: Alert) -> Object | None:
-    """The top controller of the first object that it names and that exists."""
+def _find_alert_target(topology: Topology, alert: Alert) -> Object | None:
+    """Return the top-level controller of the first existing object that the alert names."""
     named = candidates(alert.labels)
     for ref in (*named.refs, *named.guesses):
         kind = kinds.kind_of(ref.api_version, ref.kind)

@@ -1,7 +1,7 @@
-"""Diagnoses every case under a folder and prints the verdict beside the right one.
+"""Diagnose every case in a directory and print each verdict beside the expected one.
 
-A case is a folder with ``expected.yaml`` (``bench/expected.py``) and what people had: ``bundle/`` or several
-``bundle-*/``, and ``paste*.txt``. Alerts of ``webhook*.json`` are added to a bundle that has none.
+A case is a directory with ``expected.yaml`` (see ``bench/expected.py``) and its inputs: ``bundle/``, ``bundle-*/`` or
+``paste*.txt``. Alerts from ``webhook*.json`` are added to a bundle that has none.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ _WORKERS = 2
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """One thing that people had, diagnosed."""
+    """The diagnosis and score of one input."""
 
     case: str
     given: str
@@ -52,40 +52,44 @@ class Result:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """0, for it is a measure; 2 when there is nothing to measure."""
+    """Score the cases. The exit code is 0 regardless of accuracy, or 2 if there are no cases."""
     parser = argparse.ArgumentParser(prog="python -m bench.cases", description=__doc__)
-    parser.add_argument("cases", type=Path, help="folder of cases, one folder each; or an archive of them (tar)")
+    parser.add_argument("cases", type=Path, help="directory or tar archive with one directory per case")
     parser.add_argument("-o", "--output", choices=["text", "json"], default="text")
     parser.add_argument(
-        "--alerted", action="store_true", help="as the operator would see it: only cases whose alert names an object"
+        "--alerted", action="store_true", help="use the operator's view; skips cases whose alert names no object"
     )
     options = parser.parse_args(arguments)
-    with tempfile.TemporaryDirectory() as place:
+    with tempfile.TemporaryDirectory() as scratch:
         folder = options.cases
         if folder.is_file():
             try:
                 with tarfile.open(folder) as archive:
-                    archive.extractall(place, filter="data")
+                    archive.extractall(scratch, filter="data")
             except tarfile.TarError as error:
-                parser.error(f"{options.cases}: no archive that can be read ({error})")
-            folder = Path(place)
+                parser.error(f"{options.cases}: cannot read the archive ({error})")
+            folder = Path(scratch)
         elif not folder.is_dir():
             parser.error(f"{options.cases}: no such folder")
-        asked, refused = cases_in(folder)
+        inputs, refused = cases_in(folder)
         for reason in refused:
             print(reason, file=sys.stderr)
-        if not asked:
-            parser.error(f"{options.cases}: no case in it: a folder with expected.yaml, and bundle/ or paste.txt")
-        results = _diagnosed(asked, alerted=options.alerted)
+        if not inputs:
+            parser.error(
+                f"{options.cases}: no cases found; a case is a directory with expected.yaml and bundle/ or paste.txt"
+            )
+        results = _diagnose_all(inputs, alerted=options.alerted)
     if options.output == "json":
-        print(json.dumps({"cases": [asdict(one) for one in results], "totals": totals(results), "refused": refused}))
+        print(
+            json.dumps({"cases": [asdict(result) for result in results], "totals": totals(results), "refused": refused})
+        )
     else:
         _show(results, Console())
     return 0
 
 
 def totals(results: Sequence[Result]) -> dict[str, tuple[int, int]]:
-    """How many of how many."""
+    """Return (hits, applicable cases) for each measure."""
     marks = [one.marks for one in results]
     judged_by: dict[str, list[bool | None]] = {
         "cause right": [m.cause for m in marks],
@@ -98,7 +102,7 @@ def totals(results: Sequence[Result]) -> dict[str, tuple[int, int]]:
 
 
 def answer(given: Path) -> Answer:
-    """What the product says of a bundle, or of what was pasted. Raises ``BundleError``."""
+    """Diagnose a bundle or pasted text. Raises ``BundleError``."""
     now = datetime.now(UTC)
     bundle = Bundle(given) if given.is_dir() else pasted([(given.name, given.read_bytes())], now)
     return _said(report_of(given.name, diagnose_bundle(bundle, alerts=alerts_beside(given.parent))))
@@ -133,7 +137,7 @@ def _advice(root: Root) -> str:
 
 
 def alerts_beside(case: Path) -> list[Alert]:
-    """Those of a case's ``webhook*.json``."""
+    """Return the alerts in a case's ``webhook*.json`` files."""
     found: list[Alert] = []
     for path in sorted(case.glob("webhook*.json")):
         try:
@@ -144,7 +148,7 @@ def alerts_beside(case: Path) -> list[Alert]:
 
 
 def cases_in(folder: Path) -> tuple[list[tuple[Path, Expected]], list[str]]:
-    """What people had with what is right, and what is no case."""
+    """Return each input with its expected result, and an error message for each invalid case."""
     found, refused = [], []
     for path in sorted(folder.glob("*/expected.yaml")):
         case = path.parent
@@ -161,8 +165,8 @@ def cases_in(folder: Path) -> tuple[list[tuple[Path, Expected]], list[str]]:
     return found, refused
 
 
-def _diagnosed(asked: Sequence[tuple[Path, Expected]], *, alerted: bool) -> list[Result]:
-    """A crash is a result as well: its traceback goes to stderr."""
+def _diagnose_all(asked: Sequence[tuple[Path, Expected]], *, alerted: bool) -> list[Result]:
+    """Diagnose all inputs. A crash is scored as a failure and its traceback goes to stderr."""
     results = []
     with ProcessPoolExecutor(_WORKERS, mp_context=multiprocessing.get_context("fork")) as pool:
         answers = [pool.submit(_alerted_answer if alerted else answer, given) for given, _ in asked]
@@ -177,14 +181,16 @@ def _diagnosed(asked: Sequence[tuple[Path, Expected]], *, alerted: bool) -> list
 
 
 def _show(results: Sequence[Result], console: Console) -> None:
-    for one in results:
-        said, expected, marks = one.answer, one.expected, one.marks
+    for result in results:
+        actual, expected, marks = result.answer, result.expected, result.marks
         wrong = marks.missed or marks.harmful or marks.silent is False
-        console.print(Text.assemble(_mark(not wrong), " ", (expected.title, "bold"), f" ({one.case}/{one.given})"))
+        console.print(
+            Text.assemble(_mark(not wrong), " ", (expected.title, "bold"), f" ({result.case}/{result.given})")
+        )
         lines = {
-            "ours": f"{said.verdict}: {said.headline}",
-            "right": f"Healthy. {expected.cause}" if expected.healthy else expected.cause,
-            "advice": said.advice,
+            "actual": f"{actual.verdict}: {actual.headline}",
+            "expected": f"Healthy. {expected.cause}" if expected.healthy else expected.cause,
+            "advice": actual.advice,
             "missed": "; ".join(marks.missed),
             "harmful": ", ".join(marks.harmful),
         }
@@ -194,10 +200,10 @@ def _show(results: Sequence[Result], console: Console) -> None:
                 table.add_row(Text(f"  {name}", style="dim"), Text(line))
         console.print(table)
     console.print()
-    for name, (many, of) in totals(results).items():
-        console.print(f"{name:22}{many:4} of {of}")
-    unread = sum(one.answer.verdict == Verdict.INCONCLUSIVE for one in results)
-    console.print(f"{'too little to tell':22}{unread:4} of {len(results)}")
+    for name, (hits, total) in totals(results).items():
+        console.print(f"{name:22}{hits:4} of {total}")
+    inconclusive = sum(result.answer.verdict == Verdict.INCONCLUSIVE for result in results)
+    console.print(f"{'inconclusive':22}{inconclusive:4} of {len(results)}")
 
 
 def _mark(right: bool) -> tuple[str, str]:

@@ -1,4 +1,4 @@
-"""The journal of changes where 5,000 objects change all day: what it costs, and how far back it remembers."""
+"""Measures the cost and retention of the change journal with 5,000 continuously changing objects."""
 
 from __future__ import annotations
 
@@ -33,23 +33,23 @@ GOAL_CPU, GOAL_WRITES, GOAL_MIB, GOAL_RESIDENT = 0.05, 3.0, 2.5, 100.0
 
 
 def run(*, say: Callable[[str], None], hours: float = 2.0) -> dict[str, Any]:
-    """In a process of its own, so that its memory is its own."""
+    """Run the benchmark in a subprocess to isolate its memory use."""
     say(f"{OBJECTS:,} objects that each change every {EVERY.seconds // 60} minutes, for {hours:g} hours")
     done = subprocess.run([sys.executable, "-m", "bench.changes", str(hours)], stdout=subprocess.PIPE, check=False)
     if done.returncode:
-        raise RuntimeError(f"the journal ended with {done.returncode}")
+        raise RuntimeError(f"the journal benchmark exited with {done.returncode}")
     found: dict[str, Any] = json.loads(done.stdout)
     return found
 
 
-async def _measured(hours: float) -> dict[str, Any]:
+async def _measure(hours: float) -> dict[str, Any]:
     etcd = Etcd()
     cluster: Any = ConfigMaps(etcd)
     journal, store = Journal(), Store(cluster, OPERATOR_NAMESPACE, Role.DETECTION)
     before = resident_mib(os.getpid())
     began = time.process_time()
     for number in range(OBJECTS):
-        journal.saw(*_object(number, 0, EPOCH), EPOCH, listed=True)
+        journal.saw(*_build_object(number, 0, EPOCH), EPOCH, listed=True)
     listed = time.process_time() - began
     now, changes, writes = EPOCH, 0, 0
     began = time.process_time()
@@ -58,7 +58,7 @@ async def _measured(hours: float) -> dict[str, Any]:
         now += FLUSH
         for _ in range(OBJECTS * FLUSH // EVERY):
             number, turn = changes % OBJECTS, changes // OBJECTS + 1
-            journal.saw(*_object(number, turn, now), now)
+            journal.saw(*_build_object(number, turn, now), now)
             changes += 1
         flushed = time.process_time()
         writes += await store.append(journal.take(now), now)
@@ -77,19 +77,19 @@ async def _measured(hours: float) -> dict[str, Any]:
         "writes_a_minute": round(writes / ((now - EPOCH).total_seconds() / 60), 2),
         "stored_mib": round(store.stored_bytes / 2**20, 2),
         "resident_mib": round(resident, 1),
-        "objects_with_what_they_were": _restorable(remembered),
+        "objects_with_what_they_were": _count_restorable(remembered),
         "complete_minutes": round((now - (store.complete_since or EPOCH)).total_seconds() / 60),
         "read_cpu_seconds": round(read, 2),
     }
 
 
-def _restorable(versions: Sequence[Version]) -> int:
-    """Objects of which it is known what they were before."""
+def _count_restorable(versions: Sequence[Version]) -> int:
+    """Count the objects whose previous version is stored."""
     return sum(count > 1 for count in Counter((v.kind, v.name) for v in versions).values())
 
 
-def _object(number: int, turn: int, now: datetime) -> tuple[Kind, Object]:
-    """A Deployment or a ConfigMap, as they are: 1 to 4 kB, of which one value changes."""
+def _build_object(number: int, turn: int, now: datetime) -> tuple[Kind, Object]:
+    """Build a typical Deployment or ConfigMap of 1 to 4 kB in which one value changes per turn."""
     name = f"service-{number}"
     edit = {"manager": "helm", "operation": "Update", "time": format_time(now), "fieldsV1": {"f:spec": {}}}
     meta: Object = {"name": name, "namespace": f"team-{number % 50}", "uid": f"uid-{number}", "managedFields": [edit]}
@@ -105,4 +105,4 @@ def _object(number: int, turn: int, now: datetime) -> tuple[Kind, Object]:
 
 
 if __name__ == "__main__":
-    print(json.dumps(asyncio.run(_measured(float(sys.argv[1])))))
+    print(json.dumps(asyncio.run(_measure(float(sys.argv[1])))))

@@ -1,8 +1,8 @@
-"""Learns what tells the complaint that matters from all others, of cases whose right answer is known.
+"""Fit the weights that rank error messages, using labelled cases.
 
-Of each case one complaint is to win, or none where all is well or nobody says it: a conditional logit over the signs of
-``signs.toml``, with weights held near 0. Half of the cases is kept apart, and measured with what the other half taught;
-the weights that ``--write`` stores are learned from all.
+The model is an L2-regularised conditional logit over the features in ``signs.toml``. Each case selects one message, or
+none if it is healthy or no message states the cause. Accuracy comes from two-fold cross-validation; ``--write`` stores
+weights fitted on all cases.
 """
 
 from __future__ import annotations
@@ -29,14 +29,14 @@ from incident_commander.adapters.bundle.bundle import Bundle
 from incident_commander.adapters.bundle.pasted.paste import pasted
 from incident_commander.cli.diagnose.work import diagnose_bundle
 
-_ROUNDS, _RATE, _NEAR_ZERO = 400, 0.5, 0.02
-_WELL, _UNSAID = 3.0, 0.4
-"""How much a healthy case counts, and one whose cause nobody speaks of."""
+_ROUNDS, _RATE, _L2_PENALTY = 400, 0.5, 0.02
+_HEALTHY_WEIGHT, _UNSTATED_WEIGHT = 3.0, 0.4
+"""Sample weights of a healthy case and of a case in which no message states the cause."""
 
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """``told`` are the signs of each complaint; ``right`` tells which of them may win, and at last whether none may."""
+    """A training case. ``told`` has each message's features; ``right`` has its label, plus a last one for "none"."""
 
     title: str
     told: Sequence[frozenset[str]]
@@ -45,17 +45,17 @@ class Choice:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """0, for it is a measure."""
+    """Fit and print the weights."""
     parser = argparse.ArgumentParser(prog="python -m bench.complaints", description=__doc__)
     parser.add_argument("cases", type=Path, nargs="+", help="folders or archives (tar) of cases")
     parser.add_argument("--write", action="store_true", help=f"store the weights in {FILE.name}")
     options = parser.parse_args(arguments)
-    choices = [choice for place in options.cases for choice in _choices(place)]
+    choices = [choice for path in options.cases for choice in _choices(path)]
     halves = [[c for c in choices if zlib.crc32(c.title.encode()) % 2 == half] for half in (0, 1)]
-    for taught, kept in (halves, halves[::-1]):
-        print(f"kept apart: {_measured(kept, learned(taught))}")
+    for training, held_out in (halves, halves[::-1]):
+        print(f"held-out:{_format_accuracy(held_out, learned(training))}")
     weights = learned(choices)
-    print(f"all:        {_measured(choices, weights)}")
+    print(f"all:        {_format_accuracy(choices, weights)}")
     lines = [f"{sign} = {weight:.1f}" for sign, weight in sorted(weights.items(), key=lambda pair: -pair[1])]
     print("\n".join(lines))
     if options.write:
@@ -66,12 +66,12 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def learned(choices: Sequence[Choice]) -> dict[str, float]:
-    """A weight for each sign."""
+    """Fit a weight for each feature by gradient ascent."""
     names = sorted({sign for choice in choices for told in choice.told for sign in told})
     tables = [(_table(choice, names), np.array(choice.right, dtype=float), choice.counts) for choice in choices]
     weights = np.zeros(len(names))
     for _ in range(_ROUNDS):
-        slope = -_NEAR_ZERO * weights
+        slope = -_L2_PENALTY * weights
         for table, right, counts in tables:
             likely = np.exp(table @ weights - (table @ weights).max())
             likely /= likely.sum()
@@ -86,12 +86,12 @@ def _table(choice: Choice, names: Sequence[str]) -> np.ndarray[Any, Any]:
     return np.array([*rows, [0.0] * len(names)])
 
 
-def _measured(choices: Sequence[Choice], weights: dict[str, float]) -> str:
-    said = [c for c in choices if any(c.right[:-1])]
-    well = [c for c in choices if c.counts == _WELL]
-    firsts = sum(c.right[max(range(len(c.told)), key=lambda n, c=c: _sum(c.told[n], weights))] for c in said)  # type: ignore[misc]
-    loud = sum(max(_sum(told, weights) for told in c.told) > 0 for c in well)
-    return f"the right complaint is first in {firsts} of {len(said)}, one stands out in {loud} of {len(well)} healthy"
+def _format_accuracy(choices: Sequence[Choice], weights: dict[str, float]) -> str:
+    labelled = [c for c in choices if any(c.right[:-1])]
+    healthy = [c for c in choices if c.counts == _HEALTHY_WEIGHT]
+    hits = sum(c.right[max(range(len(c.told)), key=lambda n, c=c: _sum(c.told[n], weights))] for c in labelled)  # type: ignore[misc]
+    false_positives = sum(max(_sum(features, weights) for features in c.told) > 0 for c in healthy)
+    return f"top-1: {hits} of {len(labelled)}; false positives: {false_positives} of {len(healthy)} healthy cases"
 
 
 def _sum(told: frozenset[str], weights: dict[str, float]) -> float:
@@ -113,7 +113,7 @@ def _choice(given: Path, expected: Expected) -> Choice | None:
     case = diagnose_bundle(bundle, alerts=alerts_beside(given.parent)).case
     complaints = heard(case)
     right = [not expected.healthy and _is_right(one, expected) for one in complaints]
-    counts = _WELL if expected.healthy else 1.0 if any(right) else _UNSAID
+    counts = _HEALTHY_WEIGHT if expected.healthy else 1.0 if any(right) else _UNSTATED_WEIGHT
     told = [signs(case, one) for one in complaints]
     return Choice(expected.title, told, [*right, not any(right)], counts) if told else None
 

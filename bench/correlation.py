@@ -1,6 +1,6 @@
-"""Cascades of several incidents at a time, interleaved: do the alerts end in the Incidents that they belong to?
+"""Measures how accurately alerts from concurrent cascades are grouped into Incidents.
 
-Topologies are random; the thresholds were set with seeds below 1,000, the figures are of seeds from 1,000 on.
+Topologies are random. Thresholds were tuned on seeds below 1,000; results use seeds from 1,000 up.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class Firing:
 
 
 class World:
-    """Deployments in layers that call each other through Services, on nodes; and what fails in it."""
+    """A random layered service topology, its nodes, and its failures."""
 
     def __init__(self, seed: int, namespace: str = "shop") -> None:
         self.chance = random.Random(seed)
@@ -71,7 +71,7 @@ class World:
         return f"Deployment/{self.namespace}/{name}"
 
     def _roots(self) -> list[str]:
-        """Of which none is hit by another: what belongs to two incidents has no one answer."""
+        """Choose root causes with disjoint impact, so that each alert belongs to exactly one incident."""
         found: list[str] = []
         taken: set[str] = set()
         for root in self.chance.sample([*self.names, *(f"Node:{node}" for node in self.nodes)], k=len(self.names)):
@@ -112,7 +112,7 @@ class World:
                 self._spread(truth, caller, at + timedelta(seconds=self.chance.uniform(2, 60)), told)
 
     def _fire(self, truth: str, target: str, names: Sequence[str], at: datetime) -> None:
-        """Each rule waits for as long as its ``for``; each pod of the target has an alert of its own."""
+        """Fire one alert per rule and pod, delayed by the rule's ``for`` duration."""
         for name in names:
             for _ in range(self.chance.randrange(1, 4)):
                 starts = at + timedelta(seconds=self.chance.choice((0, 60, 120, 300)) + self.chance.uniform(0, 30))
@@ -133,7 +133,7 @@ class World:
             self.firings.append(Firing(late, firing.starts, firing.target, firing.name, firing.truth))
 
     def links(self) -> tuple[Link, ...]:
-        """As they are read from the objects."""
+        """Derive the dependency links from generated Kubernetes objects."""
         pods, services, deployments = [], [], []
         for name in self.names:
             meta = {"namespace": self.namespace, "labels": {"app": name}}
@@ -173,7 +173,7 @@ class World:
 
 
 def correlate(firings: Sequence[Firing], known: Sequence[Link]) -> dict[str, str]:
-    """By target, the target of the Incident that stands for it, after all alerts have come, one after the other."""
+    """Map each target to the target of its root Incident after all alerts have arrived."""
     members: dict[str, Member] = {}
     for firing in firings:
         before = members.get(firing.target)
@@ -189,7 +189,7 @@ def correlate(firings: Sequence[Firing], known: Sequence[Link]) -> dict[str, str
 
 
 def adjusted_rand(one: Sequence[str], other: Sequence[str]) -> float:
-    """Hubert and Arabie's index of two partitions: 1 equal, 0 as alike as chance makes them."""
+    """Return the adjusted Rand index (Hubert and Arabie): 1 for equal partitions, 0 for chance agreement."""
 
     def pairs(counts: Counter[Any]) -> int:
         return sum(math.comb(n, 2) for n in counts.values())
@@ -201,7 +201,7 @@ def adjusted_rand(one: Sequence[str], other: Sequence[str]) -> float:
 
 
 def measure(seed: int) -> tuple[float, float, int]:
-    """Adjusted Rand index, compression, number of alerts."""
+    """Return the adjusted Rand index, compression ratio and alert count for a seed."""
     world = World(seed)
     roots = correlate(world.firings, world.links())
     index = adjusted_rand([f.truth for f in world.firings], [roots[f.target] for f in world.firings])
@@ -209,7 +209,7 @@ def measure(seed: int) -> tuple[float, float, int]:
 
 
 def storm(alerts: int = STORM_ALERTS) -> tuple[float, float]:
-    """CPU seconds and adjusted Rand index of one storm: many namespaces of one cluster fail in the same half hour."""
+    """Return the CPU seconds and adjusted Rand index when many namespaces fail within half an hour."""
     worlds: list[World] = []
     while sum(len(world.firings) for world in worlds) < alerts:
         worlds.append(World(HELD_OUT.start + len(worlds), f"team-{len(worlds)}"))
@@ -222,7 +222,7 @@ def storm(alerts: int = STORM_ALERTS) -> tuple[float, float]:
 
 
 def run(*, say: Callable[[str], None], seeds: Sequence[int] = HELD_OUT) -> dict[str, Any]:
-    """All figures."""
+    """Run the correlation benchmark."""
     say(f"correlation: {len(seeds)} worlds")
     began = time.process_time()
     found = [measure(seed) for seed in seeds]

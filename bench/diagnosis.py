@@ -1,9 +1,8 @@
-"""Diagnoses every bundle under a folder, blind, and says how long each took.
+"""Diagnose every bundle in a directory without its labels, and report time and memory.
 
-Each bundle is read and diagnosed in a process of its own, so that its peak of memory is its own. The output
-has one line for each bundle, best hypothesis first: {"id", "ranked": [{"cause", "object", "confidence"}],
-"seconds" of one core, "wallSeconds", "peakMiB", "citations", "missing"}. ``missing`` are citations that could not
-be found again in the bundle.
+Each bundle runs in its own process to isolate peak memory. The output has one JSON line per bundle, best hypothesis
+first: {"id", "ranked": [{"cause", "object", "confidence"}], "seconds" (CPU), "wallSeconds", "peakMiB", "citations",
+"missing"}. ``missing`` lists citations that the bundle does not support.
 """
 
 from __future__ import annotations
@@ -34,7 +33,7 @@ _MAX_ALERTS = 50
 
 
 def main(arguments: Sequence[str]) -> int:
-    """0 when every bundle was diagnosed within the goal and every citation was found again."""
+    """Return 0 if no diagnosis crashed, the p95 goal was met and every citation is supported."""
     parser = argparse.ArgumentParser(prog="python -m bench.diagnosis", description=__doc__)
     parser.add_argument("bundles", type=Path, help="folder of bundles, one folder each")
     parser.add_argument("-o", "--out", type=Path, default=Path("out/predictions.jsonl"))
@@ -43,12 +42,12 @@ def main(arguments: Sequence[str]) -> int:
         type=parts,
         default=frozenset(),
         metavar="WHAT,...",
-        help="as if these had not been saved: extra, logs, metrics, alerts, or resources by name, such as events",
+        help="evidence to omit: extra, logs, metrics, alerts, or a resource such as events",
     )
     options = parser.parse_args(arguments)
     folders = sorted(p for p in options.bundles.iterdir() if p.is_dir())
     if not folders:
-        print(f"{options.bundles}: no bundle in it", file=sys.stderr)
+        print(f"{options.bundles}: no bundles found", file=sys.stderr)
         return 2
     options.out.parent.mkdir(parents=True, exist_ok=True)
     results = []
@@ -63,7 +62,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def one(folder: Path, left_out: frozenset[str] = frozenset()) -> dict[str, Any]:
-    """The prediction for one bundle, as if ``left_out`` had not been saved."""
+    """Return the prediction for one bundle, omitting the evidence in ``left_out``."""
     began, used = time.perf_counter(), time.process_time()
     evidence = without(left_out, read_evidence(folder))
     diagnosis = diagnose(evidence, incident(folder.name, evidence), evidence.captured_at)
@@ -89,7 +88,7 @@ def one(folder: Path, left_out: frozenset[str] = frozenset()) -> dict[str, Any]:
 
 
 def incident(name: str, evidence: Evidence) -> Incident:
-    """An Incident without a target, with the alerts that were recorded."""
+    """Build an Incident with the recorded alerts and no target."""
     return Incident(
         metadata=ObjectMeta(name=name, namespace="default"),
         spec=IncidentSpec(alerts=list(evidence.alerts[:_MAX_ALERTS])),
@@ -97,7 +96,7 @@ def incident(name: str, evidence: Evidence) -> Incident:
 
 
 def _in_child(folder: Path, left_out: frozenset[str]) -> dict[str, Any]:
-    """A crash is a result: it is counted, its traceback goes to stderr, and the next bundle is tried."""
+    """Diagnose a bundle in a child process. A crash is recorded as a result and does not stop the run."""
     context = multiprocessing.get_context("fork")
     reading, writing = context.Pipe(duplex=False)
     child = context.Process(target=_send, args=(writing, folder, left_out))
@@ -106,7 +105,7 @@ def _in_child(folder: Path, left_out: frozenset[str]) -> dict[str, Any]:
     try:
         found: dict[str, Any] = reading.recv()
     except EOFError:
-        found = {"id": folder.name, "ranked": [], "crash": "ended without an answer"}
+        found = {"id": folder.name, "ranked": [], "crash": "exited without a result"}
     child.join()
     return found
 
@@ -123,9 +122,9 @@ def _report(results: Sequence[dict[str, Any]], out: Path) -> int:
     cited, missing = sum(r["citations"] for r in done), [m for r in done for m in r["missing"]]
     print(f"bundles     {len(results)}, crashed {len(crashed)}")
     goal = f"goal: p95 ≤ {GOAL_P95_SECONDS}"
-    print(f"CPU seconds p50 {statistics.median(seconds):.3f}, p95 {p95:.3f}, most {seconds[-1]:.3f} ({goal})")
+    print(f"CPU seconds p50 {statistics.median(seconds):.3f}, p95 {p95:.3f}, max {seconds[-1]:.3f} ({goal})")
     print(f"peak memory {max((r['peakMiB'] for r in done), default=0)} MiB")
-    print(f"citations   {cited}, not found again {len(missing)}")
+    print(f"citations   {cited}, unsupported {len(missing)}")
     for line in [f"{r['id']}: {r['crash']}" for r in crashed][:5] + missing[:5]:
         print(f"  {line}")
     print(f"written to {out}")

@@ -1,4 +1,4 @@
-"""What is right in a case, as ``expected.yaml`` says it, and whether a diagnosis is."""
+"""Parses a case's ``expected.yaml`` and scores a diagnosis against it."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ Groups = tuple[tuple[str, ...], ...]
 
 
 class Unusable(Exception):
-    """The message names the file, and what is wrong in it."""
+    """An invalid ``expected.yaml``. The message names the file and the problem."""
 
 
 @dataclass(frozen=True, slots=True)
 class Expected:
-    """``says`` and ``do``: of each group one word must be there."""
+    """The expected result. One keyword from each group in ``says`` and ``do`` must match."""
 
     title: str = ""
     source: tuple[str, ...] = ()
@@ -33,7 +33,7 @@ class Expected:
 
 @dataclass(frozen=True, slots=True)
 class Answer:
-    """What the product says of a case, in the words that people read."""
+    """The diagnosis of a case, as displayed to users."""
 
     verdict: str
     cause: str = ""
@@ -43,61 +43,61 @@ class Answer:
     advice: str = ""
     """What to do about the first cause."""
     all_advice: str = ""
-    """The same of every cause that is named; without what to avoid."""
+    """The advice for every reported cause, excluding what to avoid."""
     to_change: str = ""
-    """The object that it says to change, where that is another than ``object``."""
+    """The object to change, if it differs from ``object``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Marks:
-    """None: the case does not ask for it."""
+    """The score of one diagnosis. None means that the measure does not apply to the case."""
 
     cause: bool | None
     advice: bool | None
     silent: bool | None
     missed: tuple[str, ...]
-    """What a right answer would have had."""
+    """The expectations that were not met."""
     harmful: tuple[str, ...]
 
 
 def read(path: Path) -> Expected:
-    """Raises ``Unusable``. A word may stand where a list is asked for; keys that are not known are refused."""
+    """Parse the file, or raise ``Unusable``. A scalar is accepted for a list; unknown keys are rejected."""
     try:
-        found = yaml.safe_load(path.read_text(encoding="utf-8-sig"))
+        document = yaml.safe_load(path.read_text(encoding="utf-8-sig"))
     except (OSError, UnicodeDecodeError, yaml.YAMLError) as error:
         raise Unusable(f"{path}: {' '.join(str(error).split())}") from error
-    if not isinstance(found, dict):
-        raise Unusable(f"{path}: no mapping of {', '.join(_KEYS)}")
-    if strange := [str(key) for key in found if key not in _KEYS]:
-        raise Unusable(f"{path}: {', '.join(strange)}: not known; it may have {', '.join(_KEYS)}")
-    healthy = found.get("healthy") or False
+    if not isinstance(document, dict):
+        raise Unusable(f"{path}: expected a mapping with the keys {', '.join(_KEYS)}")
+    if unknown := [str(key) for key in document if key not in _KEYS]:
+        raise Unusable(f"{path}: {', '.join(unknown)}: unknown key; valid keys are {', '.join(_KEYS)}")
+    healthy = document.get("healthy") or False
     if not isinstance(healthy, bool):
-        raise Unusable(f"{path}: healthy is {healthy!r}, and not true or false")
-    if not healthy and not found.get("says") and not found.get("objects"):
-        raise Unusable(f"{path}: neither healthy, nor says, nor objects: nothing tells a right answer from a wrong one")
+        raise Unusable(f"{path}: healthy is {healthy!r}; expected true or false")
+    if not healthy and not document.get("says") and not document.get("objects"):
+        raise Unusable(f"{path}: nothing to score; set healthy, says or objects")
     return Expected(
-        title=_text(path, found, "title") or path.parent.name,
-        source=_words(path, found, "source"),
+        title=_text(path, document, "title") or path.parent.name,
+        source=_words(path, document, "source"),
         healthy=healthy,
-        cause=_text(path, found, "cause"),
-        objects=_words(path, found, "objects"),
-        says=_groups(path, found, "says"),
-        do=_groups(path, found, "do"),
-        harmful=_words(path, found, "harmful"),
+        cause=_text(path, document, "cause"),
+        objects=_words(path, document, "objects"),
+        says=_groups(path, document, "says"),
+        do=_groups(path, document, "do"),
+        harmful=_words(path, document, "harmful"),
     )
 
 
 def judged(answer: Answer, expected: Expected) -> Marks:
-    """By words alone: a first judge, and no reader.
+    """Score a diagnosis by keyword, which only approximates a reader's judgement.
 
-    Two objects may be named, that of the cause and the one to change: either counts as the object.
+    Either the cause's object or the object to change may match the expected object.
     """
-    harmful = tuple(word for word in expected.harmful if _holds(answer.all_advice, word))
+    harmful = tuple(word for word in expected.harmful if _contains_keyword(answer.all_advice, word))
     if expected.healthy:
         return Marks(None, None, not answer.cause, (), harmful)
     missed = [f"says {' or '.join(group)}" for group in expected.says if not any_of(answer.headline, group)]
     named = (answer.object, answer.to_change)
-    if expected.objects and not any(_means(one, told) for one in expected.objects for told in named):
+    if expected.objects and not any(_is_same_object(one, told) for one in expected.objects for told in named):
         missed.append(f"about {' or '.join(expected.objects)}")
     undone = [f"advises {' or '.join(group)}" for group in expected.do if not any_of(answer.advice, group)]
     advice = not undone if expected.do else None
@@ -108,28 +108,28 @@ _KEYS = tuple(field.name for field in fields(Expected))
 
 
 def any_of(text: str, group: Sequence[str]) -> bool:
-    """Whether one of the words stands in it."""
-    return any(_holds(text, word) for word in group)
+    """Return True if the text contains any keyword of the group."""
+    return any(_contains_keyword(text, word) for word in group)
 
 
-def _holds(text: str, word: str) -> bool:
-    """Where a word begins, in featureVersion too. One in capitals, as CA, is an abbreviation: no other begins so."""
+def _contains_keyword(text: str, word: str) -> bool:
+    """Match a keyword at a word start, including in camelCase. An abbreviation such as CA must match a whole word."""
     spaced = r"\s+".join(map(re.escape, word.split()))
     pattern = rf"(?:(?<![^\W_])|(?-i:(?<=[a-z])(?=[A-Z]))){spaced}"
     abbreviated = word.isupper() and word.isalpha()
     return re.search(rf"{pattern}(?![^\W_])" if abbreviated else rf"(?i){pattern}", text) is not None
 
 
-def _means(asked: str, told: str) -> bool:
-    """A paste need not name a namespace: ``Pod/web-1`` is then any of that name."""
-    kind, _, named = told.lower().partition("/")
-    return asked.lower() in (told.lower(), f"{kind}/{named.rpartition('/')[2]}")
+def _is_same_object(expected: str, actual: str) -> bool:
+    """Compare object references. ``Pod/web-1`` matches any namespace, because pasted text may not name one."""
+    kind, _, named = actual.lower().partition("/")
+    return expected.lower() in (actual.lower(), f"{kind}/{named.rpartition('/')[2]}")
 
 
 def _text(path: Path, found: Mapping[str, Any], key: str) -> str:
     value = found.get(key) or ""
     if not isinstance(value, str):
-        raise Unusable(f"{path}: {key} is {value!r}, and not a text")
+        raise Unusable(f"{path}: {key} is {value!r}; expected a string")
     return " ".join(value.split())
 
 
@@ -137,7 +137,7 @@ def _words(path: Path, found: Mapping[str, Any], key: str) -> tuple[str, ...]:
     value = found.get(key) or []
     listed = value if isinstance(value, list) else [value]
     if not all(isinstance(one, str | int | float) for one in listed):
-        raise Unusable(f"{path}: {key} is {value!r}, and not a list of words")
+        raise Unusable(f"{path}: {key} is {value!r}; expected a list of keywords")
     return tuple(str(one) for one in listed if str(one).strip())
 
 

@@ -1,4 +1,4 @@
-"""Arithmetic on figures."""
+"""Statistics for benchmark results."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 
 def percentile(values: Sequence[float], percent: float) -> float:
-    """Nearest rank. Raises ValueError for no values."""
+    """Return the nearest-rank percentile. Raises ValueError if there are no values."""
     if not values:
         raise ValueError("no values")
     ordered = sorted(values)

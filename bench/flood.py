@@ -1,4 +1,4 @@
-"""The load: alerts sent to the gateway on schedule, whether or not earlier ones are acknowledged."""
+"""An open-loop load generator: sends alerts on schedule without waiting for earlier responses."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from dataclasses import dataclass, field
 from typing import Any
 
 _CONNECTIONS = 512
-"""Each holds one POST that is not answered yet: 512 ms of them at 1,000 POSTs a second."""
-_FIRST_PAUSE, _LONGER, _SPREAD, _LONGEST_PAUSE = 0.5, 1.5, 0.5, 60.0
-"""How Alertmanager waits before it sends again (notify.RetryStage: cenkalti/backoff with its defaults), in seconds."""
+"""One in-flight POST per connection, which covers 512 ms at 1,000 POSTs per second."""
+_INITIAL_BACKOFF_SECONDS, _BACKOFF_FACTOR, _JITTER, _MAX_BACKOFF_SECONDS = 0.5, 1.5, 0.5, 60.0
+"""Alertmanager's retry backoff in seconds (notify.RetryStage uses the cenkalti/backoff defaults)."""
 STARTS_AT = "2026-01-31T12:00:00Z"
 
 
@@ -32,13 +32,13 @@ class Shape:
     distinct: bool = True
 
     def alerts(self, post: int) -> Iterator[dict[str, Any]]:
-        """The alerts of the n-th POST."""
+        """Yield the alerts of the n-th POST."""
         for place in range(self.alerts_per_post):
             number = post * self.alerts_per_post + place
             yield self.alert(number if self.distinct else number % (self.targets * 10))
 
     def alert(self, number: int) -> dict[str, Any]:
-        """As kube-prometheus writes them."""
+        """Build an alert in kube-prometheus format."""
         target = number % self.targets
         return {
             "status": "firing",
@@ -62,23 +62,23 @@ class Shape:
 
 @dataclass(slots=True)
 class Tally:
-    """What the load saw. Latencies in seconds, from when a POST was due to its 200, however often it was sent."""
+    """Load results. Latency is in seconds from a POST's scheduled time to its 200 response, including retries."""
 
     latencies: list[float] = field(default_factory=list)
     acknowledged: set[str] = field(default_factory=set)
-    """Fingerprints of alerts that were answered with 200."""
+    """Fingerprints of alerts that received a 200 response."""
     refused: dict[str, int] = field(default_factory=dict)
-    """Alerts of each try that was answered with anything else, by status; ``none`` where the connection ended."""
+    """Alerts in failed attempts, by HTTP status; ``none`` if the connection closed."""
     sent: int = 0
-    """Alerts, each once."""
+    """Alerts sent, excluding retries."""
     sent_again: int = 0
-    """Alerts of tries that followed a try without an answer: that one may have been stored."""
+    """Alerts retried after an attempt without a response, which may already have been stored."""
 
 
 async def flood(shape: Shape, port: int, token: str, *, alerts_per_second: int, seconds: int) -> Tally:
-    """Send a storm to the loopback. What is due waits in line behind a slow gateway, and is measured from then.
+    """Send a storm to a loopback port and return once every alert is acknowledged.
 
-    What is refused or not answered is sent again as Alertmanager does; returns when all of it is acknowledged.
+    Latency includes time queued behind a slow gateway. Failed requests are retried as Alertmanager retries them.
     """
     tally = Tally()
     due: asyncio.Queue[tuple[float, int] | None] = asyncio.Queue()
@@ -96,7 +96,7 @@ async def flood(shape: Shape, port: int, token: str, *, alerts_per_second: int, 
 
 
 class _Sender:
-    """Works off what is due, over one keep-alive connection, opened when it is needed."""
+    """Sends queued POSTs over one lazily opened keep-alive connection."""
 
     def __init__(self, shape: Shape, port: int, token: str, tally: Tally) -> None:
         self._shape = shape
@@ -109,7 +109,7 @@ class _Sender:
         self._connection: _Connection | None = None
 
     async def work(self, due: asyncio.Queue[tuple[float, int] | None]) -> None:
-        """Until there is a None in the line."""
+        """Send POSTs until the queue yields None."""
         while (job := await due.get()) is not None:
             at, number = job
             alerts = list(self._shape.alerts(number))
@@ -122,25 +122,25 @@ class _Sender:
             self._connection.close()
 
     async def _deliver(self, request: bytes, alerts: int) -> None:
-        pause = _FIRST_PAUSE
+        pause = _INITIAL_BACKOFF_SECONDS
         while (status := await self._try(request)) != "200":
             self._tally.refused[status] = self._tally.refused.get(status, 0) + alerts
             if status == "none":
                 self._tally.sent_again += alerts
-            await asyncio.sleep(pause * random.uniform(1 - _SPREAD, 1 + _SPREAD))
-            pause = min(pause * _LONGER, _LONGEST_PAUSE)
+            await asyncio.sleep(pause * random.uniform(1 - _JITTER, 1 + _JITTER))
+            pause = min(pause * _BACKOFF_FACTOR, _MAX_BACKOFF_SECONDS)
 
     async def _try(self, request: bytes) -> str:
-        """Status of the answer, or ``none``."""
-        kept = self._connection is not None
+        """Send a request and return its status, or ``none`` without a response."""
+        reused = self._connection is not None
         with contextlib.suppress(ConnectionError):
             connection = self._connection or await self._connect()
             try:
                 return await connection.ask(request)
             finally:
                 self._connection = None if connection.ended else connection
-        # The server may close a connection that was idle just as it is used again: then, as every client does.
-        return await self._try(request) if kept else "none"
+        # The server may close an idle connection just as it is reused. Retry on a new one, as HTTP clients do.
+        return await self._try(request) if reused else "none"
 
     async def _connect(self) -> _Connection:
         _, connection = await asyncio.get_running_loop().create_connection(_Connection, "127.0.0.1", self._port)
@@ -148,7 +148,7 @@ class _Sender:
 
 
 class _Connection(asyncio.Protocol):
-    """HTTP as the gateway speaks it: every answer has a Content-Length."""
+    """A minimal HTTP client. It relies on the gateway always sending Content-Length."""
 
     def __init__(self) -> None:
         self.ended = False
@@ -178,7 +178,7 @@ class _Connection(asyncio.Protocol):
             self._answer.set_result(head[9:12].decode())
 
     async def ask(self, request: bytes) -> str:
-        """Status of the answer. Raises ConnectionError when there is none."""
+        """Send a request and return its status. Raises ConnectionError without a response."""
         if self.ended:
             raise ConnectionResetError("closed")
         self._answer = asyncio.get_running_loop().create_future()
@@ -186,6 +186,6 @@ class _Connection(asyncio.Protocol):
         return await self._answer
 
     def close(self) -> None:
-        """Of no more use."""
+        """Close the connection."""
         self.ended = True
         self._transport.close()

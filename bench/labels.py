@@ -1,4 +1,4 @@
-"""Causes, with what their facts add, as labels of a benchmark of injected faults. The only place that knows them."""
+"""Maps causes and their facts to the labels of a fault-injection benchmark. No other module uses these labels."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ _PLAIN = {
 
 
 def label(hypothesis: Hypothesis) -> str:
-    """The benchmark's word for it, or the empty string when it has none."""
+    """Return the benchmark's label for the hypothesis, or an empty string."""
     told = _BY_FACTS.get(hypothesis.cause)
     if told is not None:
         return told(hypothesis.facts)
@@ -109,16 +109,17 @@ _OF_APPLICATIONS = {
 }
 
 
-_OF_WHO_WAITS = (Cause.NODE_CORDONED, Cause.VOLUME_CLAIM_PENDING, Cause.NETWORK_POLICY_BLOCKS)
+_BLOCKING_CAUSES = (Cause.NODE_CORDONED, Cause.VOLUME_CLAIM_PENDING, Cause.NETWORK_POLICY_BLOCKS)
 
 
 def objects(hypothesis: Hypothesis) -> list[str]:
-    """``Kind/namespace/name``. Of a node or a claim that keeps a workload waiting, the workload.
+    """Return the objects to score as ``Kind/namespace/name``.
 
-    Of a wrong route the gateway, and then the Service whose requests go astray: the benchmark does not say which.
+    A node or claim that blocks a workload maps to that workload. A wrong route maps to both the gateway and the
+    intended Service, because the benchmark does not specify which it expects.
     """
     dependent = hypothesis.facts.get("dependent", "")
-    if hypothesis.cause in _OF_WHO_WAITS and dependent:
+    if hypothesis.cause in _BLOCKING_CAUSES and dependent:
         return [dependent]
     own = str(hypothesis.object) if hypothesis.object is not None else dependent
     astray = hypothesis.facts.get("expected", "") if hypothesis.cause is Cause.GATEWAY_MISROUTED else ""

@@ -1,6 +1,6 @@
-"""Reading logs: speed on one core, memory, and how well templates group; ``python -m bench.logs``.
+"""Measure log processing: single-core throughput, memory and template grouping accuracy.
 
-With drain3 installed (``uv run --with drain3 python -m bench.logs --drain3``) the same lines go through it as well.
+To compare with drain3: ``uv run --with drain3 python -m bench.logs --drain3``.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ GOAL_SECONDS = 10.0
 GOAL_LINES_PER_SECOND = 20_000
 GOAL_MIB = 200.0
 ROOM = Room(RECORDED_LIMITS.log_lines, RECORDED_LIMITS.log_bytes)
-"""What a diagnosis keeps of a recorded log."""
+"""The size limit of a recorded log's excerpt."""
 MEMORY = ("stream", "excerpt", "huge", "words")
 _HUGE = 10 * 1024**3
 _SAMPLE = 128 * 1024**2
@@ -83,7 +83,7 @@ _WEIGHTS = (40, 20, 20, 10, 4, 2, 2, 6)
 
 
 def services(seed: int) -> Iterator[tuple[int, bytes]]:
-    """Records of several services, with the number of their shape."""
+    """Yield log records of several services, each with its template index."""
     chance = random.Random(seed)
     while True:
         for shape in chance.choices(range(len(_SHAPES)), _WEIGHTS, k=1000):
@@ -91,13 +91,13 @@ def services(seed: int) -> Iterator[tuple[int, bytes]]:
 
 
 def lines(seed: int) -> Iterator[bytes]:
-    """The lines of ``services``."""
+    """Yield the individual lines of ``services``."""
     for _, record in services(seed):
         yield from record.split(b"\n")
 
 
 def words(seed: int) -> Iterator[bytes]:
-    """The hardest: no two lines are alike in their letters."""
+    """Yield worst-case lines, which all differ in their words."""
     chance = random.Random(seed)
     while True:
         yield b"user %s sent %s to %s about %s" % tuple(
@@ -106,7 +106,7 @@ def words(seed: int) -> Iterator[bytes]:
 
 
 def garbage(seed: int) -> Iterator[bytes]:
-    """Random bytes, cut at what happen to be line ends."""
+    """Yield random bytes split at newlines."""
     chance = random.Random(seed)
     while True:
         yield from chance.randbytes(1 << 20).split(b"\n")
@@ -124,7 +124,7 @@ def _amount(source: Iterator[bytes], size: int) -> list[bytes]:
 
 
 class _Endless:
-    """A file of ten gibibytes that nobody has to store."""
+    """A virtual file of any size that repeats one block."""
 
     def __init__(self, size: int) -> None:
         self._block = b"\n".join(_amount(lines(5), 4 << 20))
@@ -142,7 +142,7 @@ class _Endless:
 
 
 def _peak_mib(work: str) -> float:
-    """Peak resident memory of a process of its own that does the work."""
+    """Run a workload in a subprocess and return its peak resident memory."""
     with multiprocessing.get_context("spawn").Pool(1) as pool:
         return round(pool.apply(_work, (work,)), 1)
 
@@ -172,7 +172,7 @@ def _work(work: str) -> float:
 
 
 def grouping_accuracy(groups: Callable[[list[bytes]], list[int]], records: list[tuple[int, bytes]]) -> float:
-    """Share of records whose group holds exactly the records of their shape (Zhu et al., ICSE-SEIP 2019)."""
+    """Return the fraction of records whose group exactly matches their template (Zhu et al., ICSE-SEIP 2019)."""
     found = groups([record.split(b"\n")[0] for _, record in records])
     truth = Counter(shape for shape, _ in records)
     together = Counter(zip(found, (shape for shape, _ in records), strict=True))
@@ -195,7 +195,7 @@ def _drain3(messages: list[bytes]) -> list[int]:
 
 
 def run(*, say: Callable[[str], None], drain3: bool = False) -> dict[str, Any]:
-    """All figures."""
+    """Run the log benchmark."""
     result: dict[str, Any] = {}
     for name, source in (("services", lines), ("words", words), ("garbage", garbage)):
         say(f"logs: {name}")
@@ -242,7 +242,7 @@ def run(*, say: Callable[[str], None], drain3: bool = False) -> dict[str, Any]:
 
 
 def met(result: dict[str, Any]) -> bool:
-    """Whether every goal is met."""
+    """Return True if every goal is met."""
     kinds = [result[name] for name in ("services", "words", "garbage")]
     return (
         all(kind[f"{what}lines_per_second"] >= GOAL_LINES_PER_SECOND for kind in kinds for what in ("", "excerpt_"))
@@ -252,7 +252,7 @@ def met(result: dict[str, Any]) -> bool:
 
 
 def main(arguments: list[str]) -> int:
-    """0 when every goal was met."""
+    """Run the benchmark and return 0 if every goal was met."""
     parser = argparse.ArgumentParser(prog="python -m bench.logs", description=__doc__)
     parser.add_argument("--drain3", action="store_true", help="compare with drain3, which has to be installed")
     options = parser.parse_args(arguments)

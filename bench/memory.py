@@ -1,4 +1,4 @@
-"""Resident memory of a process, and of a Kopf operator that does nothing, to compare with."""
+"""Measures the resident memory of an idle Kopf operator as a baseline."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ async def look(**_):
 
 
 def idle_kopf_mib(*, say: Callable[[str], None]) -> dict[str, Any]:
-    """The same Kopf, watching the same resource, with an empty handler. With and without the kubernetes client."""
+    """Measure Kopf watching Incidents with an empty handler, with and without the kubernetes client."""
     assets = find_or_build(progress=say)
     if not isinstance(assets, Assets):
         raise RuntimeError(f"no API server: {assets}")

@@ -1,4 +1,4 @@
-"""A webhook of this machine that measures how late messages are."""
+"""A loopback webhook that measures notification latency."""
 
 from __future__ import annotations
 
@@ -18,18 +18,18 @@ POLICY = kinds.NOTIFICATION_POLICY.body(
     metadata={"name": "bench"},
     spec={"notify": [{"destination": "bench", "events": ["Opened"], "followUp": False}]},
 )
-"""One message an Incident, while everybody else is at work on it. Each costs a write."""
+"""One notification per Incident, sent while the other components are busy. Each costs one API write."""
 
 
 class Inbox(ThreadingHTTPServer):
-    """Seconds from what happened to the message about it, for each message."""
+    """A webhook server that records the seconds from each event to its notification."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
         self.seconds: list[float] = []
 
     def settings(self, folder: Path) -> dict[str, str]:
-        """That let the coordinator send here."""
+        """Return coordinator settings that send notifications to this server."""
         file = folder / "destinations.yaml"
         file.write_text(f"bench: {{type: webhook, url: 'http://127.0.0.1:{self.server_port}'}}\n")
         return {f"{PREFIX}NOTIFY_DESTINATIONS_FILE": str(file)}
@@ -46,12 +46,12 @@ class _Handler(BaseHTTPRequestHandler):
         self.end_headers()
 
     def log_message(self, *_: object) -> None:
-        """Not on the bench's own output."""
+        """Suppress request logging."""
 
 
 @contextmanager
 def inbox() -> Iterator[Inbox]:
-    """Open until the end."""
+    """Serve the webhook for the duration of the context."""
     with Inbox() as opened:
         threading.Thread(target=opened.serve_forever, daemon=True).start()
         yield opened

@@ -1,6 +1,6 @@
-"""What language models and the audit record cost a fix: two installations take turns, one of them without both.
+"""Measures the latency that language models and audit sinks add, by alternating between two installations.
 
-The model keeps every question waiting, as the slowest one would. Incidents are those of ``bench.incidents``.
+The model never responds, which is the worst case. The Incidents are the same as in ``bench.incidents``.
 """
 
 from __future__ import annotations
@@ -22,12 +22,12 @@ from tests.controlplane.stub_prometheus import StubPrometheus
 from tests.functional.house import at_work
 
 GOAL_TIMES = 1.1
-"""Room for what differs from one Incident to the next."""
+"""The maximum slowdown, which allows for variance between Incidents."""
 _TURNS = 7
 
 
 class _SilentModel(ThreadingHTTPServer):
-    """Counts the questions, and answers none."""
+    """A model server that counts requests and never responds."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Question)
@@ -64,7 +64,7 @@ def _settings(folder: Path, model: _SilentModel) -> dict[str, str]:
 
 
 def run(*, say: Say) -> dict[str, Any]:
-    """Raises RuntimeError when there is no API server, or when neither model nor sink heard of the Incidents."""
+    """Run the benchmark. Raises RuntimeError without an API server, or if the model or sink was never called."""
     assets = find_or_build(progress=say)
     if not isinstance(assets, Assets):
         raise RuntimeError(f"no API server: {assets}")
@@ -84,7 +84,7 @@ def run(*, say: Say) -> dict[str, Any]:
         events = len((on / "events.jsonl").read_bytes().splitlines())
         if not (model.asked and events):
             raise RuntimeError(f"the model was asked {model.asked} times, and the sink has {events} events")
-        # In the first turn the API server fills its caches.
+        # Skip the first turn, which warms the API server's caches.
         return {
             "questions": model.asked,
             "events": events,

@@ -1,4 +1,4 @@
-"""What /proc tells of a process."""
+"""Process statistics from /proc."""
 
 from __future__ import annotations
 
@@ -7,17 +7,17 @@ from pathlib import Path
 
 
 def resident_mib(pid: int) -> float:
-    """Resident memory now (VmRSS), in MiB."""
+    """Return the current resident memory (VmRSS) in MiB."""
     return _memory(pid, "VmRSS")
 
 
 def peak_mib(pid: int) -> float:
-    """Highest resident memory so far (VmHWM), in MiB."""
+    """Return the peak resident memory (VmHWM) in MiB."""
     return _memory(pid, "VmHWM")
 
 
 def cpu_seconds(pid: int) -> float:
-    """Time on a CPU so far, user and system."""
+    """Return the user plus system CPU time."""
     fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 

@@ -1,8 +1,8 @@
-"""How often hypotheses of each confidence were right: the table of docs/figures.md.
+"""Report hypothesis accuracy by confidence band.
 
-Predictions are what ``bench.diagnosis`` wrote. The truth has one line for each bundle: {"id", "object", "root_cause"},
-where the object is ``app/NAME``, ``node/NAME`` or ``namespace/NAME``. Of each bundle the first three hypotheses
-count. A fixed fifth of the bundles (by a hash of the id) is told apart, to be left alone while rules are fitted.
+Predictions come from ``bench.diagnosis``. The ground truth has one JSON line per bundle: {"id", "object",
+"root_cause"}, where the object is ``app/NAME``, ``node/NAME`` or ``namespace/NAME``. The top three hypotheses are
+scored. A fixed fifth of the bundles, chosen by a hash of the id, is held out from tuning and reported separately.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from pathlib import Path
 from typing import Any
 
 BANDS = ((90, "90 and more"), (80, "80 to 89"), (70, "70 to 79"), (60, "60 to 69"), (50, "50 to 59"), (0, "below 50"))
-"""The least confidence of each, and its name."""
+"""The minimum confidence and label of each band."""
 _FIRST = 3
 _OF_NAMESPACES = frozenset({"namespace", "resourcequota", "limitrange"})
 
 
 @dataclass(frozen=True, slots=True)
 class Judged:
-    """One hypothesis."""
+    """A scored hypothesis."""
 
     confidence: int
     right: bool
@@ -32,7 +32,7 @@ class Judged:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """0 when every bundle of the truth has a prediction."""
+    """Print the table and return 0 if every labelled bundle has a prediction."""
     parser = argparse.ArgumentParser(prog="python -m bench.reliability", description=__doc__)
     parser.add_argument("predictions", type=Path)
     parser.add_argument("truth", type=Path)
@@ -46,7 +46,7 @@ def main(arguments: Sequence[str]) -> int:
 
 
 def judged(predictions: Mapping[str, Mapping[str, Any]], truth: Mapping[str, Mapping[str, Any]]) -> Iterator[Judged]:
-    """The first hypotheses of every bundle whose truth is known. The same answer once more is none of its own."""
+    """Score the top hypotheses of each labelled bundle, skipping repeats of a correct one."""
     for name, true in truth.items():
         found = False
         for said in predictions.get(name, {}).get("ranked", ())[:_FIRST]:
@@ -57,7 +57,7 @@ def judged(predictions: Mapping[str, Mapping[str, Any]], truth: Mapping[str, Map
 
 
 def same(said: str, true: str) -> bool:
-    """Whether a hypothesis is about the true object, or about a part of it: its pod, Service or claim by its name."""
+    """Return True if the predicted object is the true object or, judging by name, its pod, Service or claim."""
     kind, _, name = true.lower().partition("/")
     parts = said.lower().split("/")
     if kind == "app":
@@ -68,14 +68,17 @@ def same(said: str, true: str) -> bool:
 
 
 def aside(name: str) -> bool:
-    """Whether a bundle belongs to the fifth that no rule was fitted on."""
+    """Return True if the bundle is in the held-out fifth."""
     return hashlib.sha256(name.encode()).digest()[0] % 5 == 0
 
 
 def table(all_of_them: Iterable[Judged]) -> str:
-    """In Markdown."""
+    """Format accuracy by confidence band as a Markdown table."""
     hypotheses = list(all_of_them)
-    lines = ["| confidence | hypotheses | right | of these in the fifth set aside | right |", "|---|---|---|---|---|"]
+    lines = [
+        "| confidence | hypotheses | accuracy | held-out hypotheses | held-out accuracy |",
+        "|---|---|---|---|---|",
+    ]
     above = 101
     for least, words in BANDS:
         here = [h for h in hypotheses if least <= h.confidence < above]

@@ -1,10 +1,9 @@
-"""The memory of more incidents than a cluster keeps: how fast it is, and whether it finds the right post-mortem.
+"""Measures the search latency and retrieval accuracy of the long-term incident memory.
 
-Each case of ``bench/*.tar.xz`` has a title and a cause, as a post-mortem has. They are remembered, and asked for as
-``kubectl incident similar`` does it: by alerts, target, a line of a log, and what the diagnosis says; ``undiagnosed``
-without the latter. Right is one for the same Runbook. Only cases that the rules diagnose rightly have a Runbook to
-compare with. From which share on one is told was set by half of the cases; the others are ``kept_apart``.
-``with_a_model`` has the same where an embedding model, all-MiniLM-L6-v2, orders what words find.
+The title and cause of each case in ``bench/data`` are stored as a post-mortem. Queries match those of ``kubectl
+incident similar``: alerts, target, a log line and the diagnosis, which ``undiagnosed`` omits. A result is correct if it
+maps to the same Runbook, so only correctly diagnosed cases are used. The display threshold was tuned on half of the
+cases; ``kept_apart`` is the held-out half. ``with_a_model`` reranks keyword matches with all-MiniLM-L6-v2.
 """
 
 from __future__ import annotations
@@ -62,17 +61,17 @@ GOAL_P99_MS, GOAL_RECALL, GOAL_RIGHT = 10.0, 0.99, 0.9
 _ASKED, _COMPARED = 500, 50
 _FEW, _HANDFULS = 8, 100
 _USUAL, _WIDTH = 3, 110
-"""Percent of texts, from which on a term is usual, and characters of a line."""
+"""The document frequency in percent from which a term is common, and the output line width."""
 _ROOT = Path(__file__).resolve().parents[1]
 _ARCHIVES = ("public-reports-1", "recorded-outages-1")
 _THEN = datetime(2025, 1, 1, tzinfo=UTC)
 _ANY = Incident.model_construct()
-"""What is compared stands beside it."""
+"""A placeholder: the patterns to compare are passed separately."""
 
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """``runbook``: what the right cause calls for. ``seen``: without a diagnosis."""
+    """A retrieval query. ``runbook`` is the expected Runbook; ``seen`` is the pattern without a diagnosis."""
 
     case: str
     runbook: str
@@ -82,10 +81,10 @@ class Question:
 
 
 def run(*, say: Callable[[str], None]) -> dict[str, Any]:
-    """All figures."""
+    """Run the incident memory benchmark."""
     say(f"remembered: {PATTERNS:,} incidents in a store")
     found = speed([*_patterns(PATTERNS)])
-    say("remembered: diagnosing the cases, to ask for their post-mortems")
+    say("remembered: diagnosing the cases to build queries")
     all_ = questions()
     return {**found, **_parts(all_), "handful": handful(all_), "with_a_model": with_a_model(all_, say)}
 
@@ -100,22 +99,24 @@ def _parts(all_: Sequence[Question], model: LanguageModel | None = None) -> dict
 
 
 def with_a_model(all_: Sequence[Question], say: Callable[[str], None]) -> dict[str, dict[str, int]] | None:
-    """None: it is not to be had here, which is said."""
+    """Measure accuracy with embedding reranking. If the model is unavailable, log why and return None."""
     realmodel.get(say)
     try:
         if not realmodel.there():
             raise NotAnswered(realmodel.ADVICE)
-        say("remembered: the same with an embedding model")
+        say("remembered: repeating with an embedding model")
         with realmodel.served(embeddings=True) as address:
             free = {"inputPrice": "0", "priceDate": "2026-12-22"}
-            return _parts(all_, _AskedOnce({"url": address, "model": "all-MiniLM-L6-v2", "seconds": "120", **free}))
+            return _parts(
+                all_, _CachingEndpoint({"url": address, "model": "all-MiniLM-L6-v2", "seconds": "120", **free})
+            )
     except (NotAnswered, AssertionError) as error:
-        say(f"remembered: NOT MEASURED with an embedding model, which is not to be had: {error}")
+        say(f"remembered: NOT MEASURED with an embedding model, which is unavailable: {error}")
         return None
 
 
-class _AskedOnce(Endpoint):
-    """It is asked once of each text: post-mortems come again."""
+class _CachingEndpoint(Endpoint):
+    """An endpoint that caches embeddings, because post-mortems recur across queries."""
 
     def __init__(self, options: Options) -> None:
         super().__init__(options)
@@ -128,7 +129,7 @@ class _AskedOnce(Endpoint):
 
 
 async def _likenesses(to: Pattern, found: Sequence[Similar], model: LanguageModel) -> dict[str, int]:
-    """As the coordinator has them of a model."""
+    """Return the model's similarity scores, computed as the coordinator does."""
     around = Around(patterns=[to, *(one.pattern for one in found[:MOST_COMPARED])])
     evidence = COMPARISON.evidence(_ANY, around)
     if not evidence:
@@ -139,19 +140,19 @@ async def _likenesses(to: Pattern, found: Sequence[Similar], model: LanguageMode
 
 
 def speed(patterns: Sequence[Pattern]) -> dict[str, Any]:
-    """Of a store on disk, from the text of a question to the incidents that answer it, in a process of its own."""
+    """Measure the end-to-end query latency of an on-disk store in a subprocess."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "memory.db"
         indexed, recall = asyncio.run(_fill(path, patterns))
         with ProcessPoolExecutor(1, mp_context=get_context("spawn")) as pool:
-            found = pool.submit(_asked, path).result()
+            found = pool.submit(_measure_queries, path).result()
         size = sum(file.stat().st_size for file in Path(folder).rglob("*"))
     made = {"file_mib": round(size / 1024 / 1024), "index_cpu_seconds": round(indexed, 1), "recall": round(recall, 3)}
     return {"patterns": len(patterns), **made, **found}
 
 
 async def _fill(path: Path, patterns: Sequence[Pattern]) -> tuple[float, float]:
-    """Seconds of a processor for its index, and how many of the ten nearest it finds."""
+    """Fill the store and return the indexing CPU seconds and recall@10."""
     store = EmbeddedStore(path)
     await store.keep(patterns)
     began = time.process_time()
@@ -163,7 +164,7 @@ async def _fill(path: Path, patterns: Sequence[Pattern]) -> tuple[float, float]:
 
 
 async def _recall(store: EmbeddedStore, patterns: Sequence[Pattern]) -> float:
-    """Against comparing with each text. One that is as near as the tenth counts."""
+    """Return recall@10 against exhaustive search. Ties with the tenth result are hits."""
     all_ = {one.uid: Counter(terms(one.text)) for one in patterns}
     having, usual = Counter(chain.from_iterable(all_.values())), fmean(one.total() for one in all_.values())
     wanted = found = 0
@@ -176,8 +177,8 @@ async def _recall(store: EmbeddedStore, patterns: Sequence[Pattern]) -> float:
     return found / wanted
 
 
-def _asked(path: Path) -> dict[str, Any]:
-    """What it takes to open the store and ask it once, and then to ask it again."""
+def _measure_queries(path: Path) -> dict[str, Any]:
+    """Measure opening the store with a first query, then warm queries."""
     before, began = resident_mib(os.getpid()), time.process_time()
     store = EmbeddedStore(path)
     asyncio.run(store.nearest("pods find no node", 10))
@@ -194,7 +195,7 @@ def _asked(path: Path) -> dict[str, Any]:
 
 
 async def _times(store: EmbeddedStore) -> tuple[list[float], list[float]]:
-    """On a processor, and on the clock, in milliseconds."""
+    """Return the CPU and wall-clock milliseconds of each query."""
     spent, waited = [], []
     for one in _patterns(_ASKED, seed=2):
         cpu, wall = time.thread_time(), time.perf_counter()
@@ -205,7 +206,7 @@ async def _times(store: EmbeddedStore) -> tuple[list[float], list[float]]:
 
 
 def _patterns(count: int, seed: int = 1) -> Iterator[Pattern]:
-    """Of sentences from the documentation, two by two, with alerts that many have."""
+    """Generate patterns from pairs of documentation sentences and common alert names."""
     chance = random.Random(seed)
     pages = "\n".join(page.read_text(encoding="utf-8") for page in sorted((_ROOT / "docs").rglob("*.md")))
     sentences = re.findall(r"[A-Za-z][\w ,'/-]{40,120}", pages)
@@ -223,7 +224,7 @@ def _patterns(count: int, seed: int = 1) -> Iterator[Pattern]:
 
 
 def questions() -> list[Question]:
-    """One for each case that is diagnosed rightly."""
+    """Build a query for each correctly diagnosed case."""
     with tempfile.TemporaryDirectory() as place:
         asked: list[tuple[Path, Expected]] = []
         for name in _ARCHIVES:
@@ -270,7 +271,7 @@ def _pattern(case: str, **fields: Any) -> Pattern:
 
 
 def _runbook(cause: Cause, kind: str) -> str:
-    """The one that comes first for a cause, whatever else it asks for."""
+    """Return the highest-priority Runbook for a cause and kind, ignoring its other conditions."""
     fits = [
         one
         for one in builtin_runbooks()
@@ -282,7 +283,7 @@ def _runbook(cause: Cause, kind: str) -> str:
 def told(
     asked: Iterable[tuple[Question, Pattern]], remembered: Sequence[Question], model: LanguageModel | None = None
 ) -> dict[str, int]:
-    """How often the nearest post-mortem is of the right Runbook: of all, and of those that people are told."""
+    """Count top-1 Runbook matches, overall and among results above the display threshold."""
     runbooks = {one.case: one.runbook for one in remembered}
     past = [one.post_mortem for one in remembered]
     result = {"asked": 0, "first_right": 0, "told": 0, "told_right": 0}
@@ -299,7 +300,7 @@ def told(
 
 
 def usual(all_: Iterable[Question]) -> str:
-    """What ``evidence/usual_terms.py`` has, of the half that is not kept apart."""
+    """Generate the table in ``evidence/usual_terms.py`` from the tuning half."""
     texts = [{*terms(text.text)} for one in all_ if not is_apart(one.case) for text in (one.post_mortem, one.diagnosed)]
     having: defaultdict[int, list[str]] = defaultdict(list)
     for term, count in sorted(Counter(chain.from_iterable(texts)).items()):
@@ -309,9 +310,9 @@ def usual(all_: Iterable[Question]) -> str:
 
 
 def handful(all_: Sequence[Question]) -> dict[str, int]:
-    """Where so few are remembered: how often the one of an incident comes first, and others are told to strangers.
+    """Measure top-1 hits and false positives with only a few post-mortems stored, on held-out cases.
 
-    Strangers are incidents for whose Runbook none of them is. All are of the half that is kept apart.
+    ``strangers`` counts queries whose Runbook matches none of the stored post-mortems.
     """
     chance, apart = random.Random(7), [one for one in all_ if is_apart(one.case)]
     result = {"asked": 0, "found": 0, "strangers": 0, "strangers_told": 0}
@@ -330,7 +331,7 @@ def handful(all_: Sequence[Question]) -> dict[str, int]:
 
 
 def is_apart(case: str) -> bool:
-    """Half of the cases, by a hash of their names."""
+    """Return True if the case is in the held-out half, chosen by a hash of its name."""
     return hashlib.sha256(case.encode()).digest()[-1] % 2 == 0
 
 

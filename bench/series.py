@@ -1,4 +1,4 @@
-"""Change points: false alarms on noise of several kinds, and what of real steps and ramps is found, when."""
+"""Measures change-point detection: false positives on noise, and the detection rate and timing of real steps."""
 
 from __future__ import annotations
 
@@ -53,18 +53,21 @@ CORRELATED: Mapping[str, Noise] = {
 
 
 def points(values: Array) -> list[tuple[float, float]]:
-    """A sample every ``STEP_SECONDS``."""
+    """Return the values as samples ``STEP_SECONDS`` apart."""
     return list(zip((np.arange(len(values)) * STEP_SECONDS).tolist(), values.tolist(), strict=True))
 
 
 def false_alarms(noise: Noise, *, seed: int, n: int, runs: int) -> float:
-    """Share of unchanged series that are told to have changed."""
+    """Return the fraction of unchanged series in which a change is reported."""
     chance = np.random.default_rng(seed)
     return sum(changes(points(noise(chance, n))) is not None for _ in range(runs)) / runs
 
 
 def steps_found(noise: Noise, *, seed: int, n: int, after: int, height: float, runs: int) -> tuple[float, float]:
-    """Share of steps (of ``height`` robust standard deviations) found, and of those the share dated rightly."""
+    """Return the fraction of steps detected, and the fraction of those dated correctly.
+
+    ``height`` is in robust standard deviations.
+    """
     chance = np.random.default_rng(seed)
     found = dated = 0
     for _ in range(runs):
@@ -78,7 +81,7 @@ def steps_found(noise: Noise, *, seed: int, n: int, after: int, height: float, r
 
 
 def run(*, say: Callable[[str], None], runs: int = 150) -> dict[str, Any]:
-    """All figures. Seeds are not those of the tests."""
+    """Run the change-point benchmark with seeds that the tests do not use."""
     say("series: false alarms")
     alarms = {
         name: max(false_alarms(noise, seed=101 + n, n=n, runs=runs) for n in (30, 60, 120))

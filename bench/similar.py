@@ -1,6 +1,6 @@
-"""Past Incidents that one is like: are they of its cause, where that is not known yet? And how long is the search?
+"""Measures the accuracy and speed of similar-Incident search when the cause is not yet known.
 
-Rehearsed incidents are asked about, those of other seeds are remembered. The threshold was set with seeds below 100.
+Queries and history are simulated with different seeds. The threshold was tuned on seeds below 100.
 """
 
 from __future__ import annotations
@@ -27,13 +27,13 @@ from incident_rehearsal.world import World
 
 REMEMBERED, ASKED = (101, 102), (103,)
 RECORDS = 12 * 1500
-"""As many as a year of records holds."""
+"""The capacity of one year of records."""
 _LATER = timedelta(days=30)
 
 
 @dataclass(frozen=True, slots=True)
 class Labelled:
-    """``truth``: the cause that the scenario brought about, whatever was diagnosed."""
+    """An Incident and the cause that its scenario injected (``truth``)."""
 
     truth: str
     incident: Incident
@@ -41,7 +41,7 @@ class Labelled:
 
 
 async def rehearsed(names: Iterable[str], seeds: Iterable[int]) -> list[Labelled]:
-    """Incidents that ended. Worlds of one seed give the same UIDs, so each gets one of its own."""
+    """Simulate the scenarios and return the finished Incidents. UIDs are replaced because they repeat for a seed."""
     found = []
     for name in names:
         for seed in seeds:
@@ -58,14 +58,14 @@ async def rehearsed(names: Iterable[str], seeds: Iterable[int]) -> list[Labelled
 
 
 def asked_by_log(one: Labelled) -> Pattern | None:
-    """As if no rule knew the cause, and a program said something."""
+    """Build a query with a log line but no diagnosed cause."""
     cited = [c for hypothesis in one.incident.status.hypotheses[:1] for c in hypothesis.evidence]
     said = next((gist(c.value) for c in cited if c.kind is CitationKind.LOG), "")
     return _undiagnosed(one, said) if said else None
 
 
 def asked_by_alert(one: Labelled) -> Pattern | None:
-    """As if nothing but the alert was known."""
+    """Build a query from the alert alone."""
     return _undiagnosed(one, one.incident.spec.description)
 
 
@@ -76,7 +76,7 @@ def _undiagnosed(one: Labelled, says: str) -> Pattern:
 def recall(
     asked: Sequence[Labelled], past: Sequence[Labelled], ask: Callable[[Labelled], Pattern | None]
 ) -> dict[str, int]:
-    """How often the first that is found is of the right cause, and how many of all that are found are not."""
+    """Count correct top-1 results, and incorrect results at any rank."""
     truth = {one.pattern.uid: one.truth for one in past}
     if len(truth) < len(past):
         raise ValueError("two of the remembered Incidents have one UID, so one has the label of the other")
@@ -95,9 +95,9 @@ def recall(
 
 
 def run(*, say: Callable[[str], None], names: Sequence[str] = ()) -> dict[str, Any]:
-    """All figures."""
+    """Run the similarity benchmark."""
     known = names or [name for name, scenario in SCENARIOS.items() if scenario.truth.cause is not None]
-    say("similar: rehearsing what is remembered, and what is asked about")
+    say("similar: simulating the history and the queries")
     past, asked = [asyncio.run(rehearsed(known, seeds)) for seeds in (REMEMBERED, ASKED)]
     many = [one.pattern.model_copy(update={"uid": str(n)}) for n, one in enumerate(islice(cycle(past), RECORDS))]
     question = asked[0].pattern.model_copy(update={"began": asked[0].pattern.began + _LATER})

@@ -1,9 +1,8 @@
-"""A storm of alerts against a real gateway on a real API server: how fast each is acknowledged, and that none is lost.
+"""Measure acknowledgement latency and alert loss during alert storms.
 
-With crds/, RBAC and admission policies as shipped. Everything is on the loopback of this machine: API server, gateway
-and load share its cores, so CPU per alert is shown beside the times. Three parts: storms of several shapes; one in
-which the gateway is killed; one with all nine processes running, where agents wake for every Incident. There the
-others yield to the gateway (nice), as the CPU requests of a cluster make them.
+A real gateway and API server run on loopback with the shipped CRDs, RBAC and admission policies. They share cores with
+the load generator, so CPU per alert is reported too. Several storm shapes run, then one that kills the gateway, then
+one with all nine processes. In the last, the other processes are niced to approximate CPU requests.
 """
 
 from __future__ import annotations
@@ -36,7 +35,7 @@ from tests.functional.installed import install
 
 GOAL_P99_MS = 1000.0
 _SETTLE_SECONDS = 15.0
-"""For Pods to be made of the Deployments, before agents look at them."""
+"""Time for the Deployments' pods to be created before the agents read them."""
 SHAPES = (
     Shape("few-targets-20-per-post", 20, 20, 2),
     Shape("few-targets-1-per-post", 1, 20, 2),
@@ -86,13 +85,13 @@ async def run(
 
 
 def met(figures: dict[str, Any]) -> bool:
-    """Nothing lost; every alert acknowledged in time, but where the gateway is killed: its start takes longer."""
+    """Return True if no alert was lost or late. The latency goal does not apply when the gateway is killed."""
     in_time = figures["shape"] == KILLED.name or (not figures["refused"] and figures["p99_ms"] <= GOAL_P99_MS)
     return bool(in_time and figures["lost"] == 0 and figures["again"] <= figures["sent_again"])
 
 
 async def raw_create_rate(cluster: KubernetesCluster, say: Say, *, count: int = 1000, at_a_time: int = 16) -> float:
-    """Incidents per second that the API server stores when nothing else is asked of it."""
+    """Return how many Incidents per second an otherwise idle API server creates."""
     await cluster.create(NAMESPACE, None, {"metadata": {"name": "raw-0"}})
     shape = Shape("raw", 1, count, 1)
     numbers = iter(range(count))
@@ -121,7 +120,7 @@ class _Stage:
     cluster: KubernetesCluster
 
     def cpu(self) -> dict[str, float]:
-        """CPU seconds so far, of this and of each process; all agents as one."""
+        """Return the CPU seconds of the load generator and each process, with the agents summed."""
         spent = {"load": cpu_seconds(os.getpid())}
         for name in ("kube-apiserver", "etcd"):
             spent[name] = cpu_seconds(int((self.plane.folder / f"{name}.pid").read_text()))
@@ -164,8 +163,8 @@ async def _measure(stage: _Stage, shape: Shape, alerts_per_second: int, seconds:
     killing = _kill(house, seconds / 2) if shape is KILLED else asyncio.sleep(0)
     tally, _ = await asyncio.gather(storm, killing)
     after = stage.cpu()
-    figures = _figures(shape, tally, await _stored(stage.cluster, shape))
-    figures["api_writes"] = _writes(stage.plane, position)
+    figures = _summarise(shape, tally, await _list_incidents(stage.cluster, shape))
+    figures["api_writes"] = _count_writes(stage.plane, position)
     if shape is not KILLED:
         spent = {part: round((after[part] - before[part]) / tally.sent * 1000, 3) for part in after}
         figures["cpu_ms_per_alert"] = {part: spent[part] for part in sorted(spent) if spent[part]}
@@ -174,13 +173,13 @@ async def _measure(stage: _Stage, shape: Shape, alerts_per_second: int, seconds:
 
 
 async def _kill(house: House, after: float) -> None:
-    """No chance to tidy up; started again as a Deployment would."""
+    """Kill the gateway with SIGKILL after a delay and restart it."""
     await asyncio.sleep(after)
     house.kill("gateway")
     await asyncio.to_thread(house.start, "gateway")
 
 
-def _figures(shape: Shape, tally: Tally, incidents: Sequence[dict[str, Any]]) -> dict[str, Any]:
+def _summarise(shape: Shape, tally: Tally, incidents: Sequence[dict[str, Any]]) -> dict[str, Any]:
     latencies = [seconds * 1000 for seconds in tally.latencies]
     return {
         "shape": shape.name,
@@ -197,7 +196,7 @@ def _figures(shape: Shape, tally: Tally, incidents: Sequence[dict[str, Any]]) ->
 
 
 async def _prepare(cluster: KubernetesCluster, shape: Shape) -> None:
-    """The shape's namespaces, opted in, and Deployments whose image cannot be pulled."""
+    """Create the shape's managed namespaces and Deployments with an unpullable image."""
     for number in range(shape.namespaces):
         labels = {LABEL_MANAGED: "true"}
         await cluster.create(NAMESPACE, None, {"metadata": {"name": f"{shape.name}-{number}", "labels": labels}})
@@ -213,13 +212,13 @@ async def _prepare(cluster: KubernetesCluster, shape: Shape) -> None:
     await asyncio.gather(*(some() for _ in range(16)))
 
 
-async def _stored(cluster: KubernetesCluster, shape: Shape) -> list[dict[str, Any]]:
+async def _list_incidents(cluster: KubernetesCluster, shape: Shape) -> list[dict[str, Any]]:
     namespaces = [f"{shape.name}-{number}" for number in range(shape.namespaces)]
     return [incident for namespace in namespaces for incident in await cluster.list(INCIDENT, namespace)]
 
 
-def _writes(plane: ControlPlane, position: int) -> dict[str, int]:
-    """Accepted writes to Incidents, by ServiceAccount; those of all agents together."""
+def _count_writes(plane: ControlPlane, position: int) -> dict[str, int]:
+    """Count successful Incident writes by ServiceAccount, with the agents summed."""
     found: dict[str, int] = {}
     for entry in plane.audit_entries(position):
         accepted = entry["verb"] in ("create", "patch") and entry["responseStatus"]["code"] < 400
@@ -231,12 +230,12 @@ def _writes(plane: ControlPlane, position: int) -> dict[str, int]:
 
 
 def main(arguments: Sequence[str]) -> int:
-    """0 when every goal was met."""
+    """Run the benchmark and return 0 if every goal was met."""
     parser = argparse.ArgumentParser(prog="python -m bench.storm", description=__doc__)
     known = {shape.name: shape for shape in EVERY}
     parser.add_argument("--rate", type=int, default=1000, help="alerts per second")
-    parser.add_argument("--seconds", type=int, default=60, help="for each shape")
-    parser.add_argument("--shape", choices=known, action="append", help="only these")
+    parser.add_argument("--seconds", type=int, default=60, help="duration of each shape")
+    parser.add_argument("--shape", choices=known, action="append", help="run only this shape; repeatable")
     options = parser.parse_args(arguments)
     shapes = [known[name] for name in options.shape or known]
     result = asyncio.run(run(alerts_per_second=options.rate, seconds=options.seconds, shapes=shapes))

@@ -1,4 +1,4 @@
-"""The figures as one table of at most 80 columns, each beside its goal."""
+"""Formats benchmark results and their goals as an 80-column table."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ COLUMNS = 80
 
 
 def rows(result: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """Of what was measured: figure, value, goal, and whether it is met (None: there is no goal)."""
+    """Return a row per measure with its value, goal and whether the goal is met (None without a goal)."""
     found: list[dict[str, Any]] = []
     for name, of in (
         ("incidents", _of_incidents),
@@ -38,9 +38,9 @@ def rows(result: Mapping[str, Any]) -> list[dict[str, Any]]:
 
 def show(found: Sequence[Mapping[str, Any]], console: Console) -> None:
     """Print the table."""
-    table = Table(title="Incident Commander: figures", title_justify="left")
-    for heading in ("figure", "value", "goal", ""):
-        table.add_column(heading, no_wrap=heading != "figure")
+    table = Table(title="Incident Commander: benchmarks", title_justify="left")
+    for heading in ("measure", "value", "goal", ""):
+        table.add_column(heading, no_wrap=heading != "measure")
     for row in found:
         mark = {True: "met", False: "MISSED", None: ""}[row["met"]]
         table.add_row(str(row["figure"]), str(row["value"]), row["goal"], mark)
@@ -59,13 +59,11 @@ def _of_incidents(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     yield _row("alert POST → patch, p99", f"{p99} s", "≤ 2 s", p99 <= incidents.GOAL_P99_SECONDS)
     late = found["event_to_message_p95_seconds"]
     yield _row("event → message, p95", f"{late} s", "≤ 2 s", late <= GOAL_P95_SECONDS)
-    yield _row("  the first after all were started", f"{found['first_seconds']} s")
+    yield _row("first patch after start-up", f"{found['first_seconds']} s")
     times = found["at_once_times_one_alone"]
-    yield _row(
-        f"  {found['at_once']} at once: the last patch, times one alone", times, "≤ 3", times <= incidents.GOAL_AT_ONCE
-    )
+    yield _row(f"  {found['at_once']} concurrent: last patch ÷ p50", times, "≤ 3", times <= incidents.GOAL_AT_ONCE)
     most = found["api_writes_max"]
-    yield _row("API writes per incident, most", most, "≤ 25", most <= incidents.GOAL_WRITES)
+    yield _row("API writes per incident, max", most, "≤ 25", most <= incidents.GOAL_WRITES)
     yield _row("  and dry-runs", found["dry_runs_max"])
     for name, mib in found["idle_rss_mib"].items():
         yield _row(f"idle RSS {name}", f"{mib} MiB", "≤ 120 MiB", mib <= memory.GOAL_MIB)
@@ -73,20 +71,22 @@ def _of_incidents(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
 
 def _of_models(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     off, on = found["patch_seconds"]["off"], found["patch_seconds"]["on"]
-    what = "alert POST → patch, without / with a silent model and a sink"
+    what = "alert POST → patch, without / with a stalled model and a sink"
     yield _row(what, f"{off} / {on} s", f"≤ {models.GOAL_TIMES} times", on <= models.GOAL_TIMES * off)
     yield _row("  RSS of the coordinator", "{off} / {on} MiB".format_map(found["coordinator_mib"]))
 
 
 def _of_kept(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
-    yield _row("Incidents kept", f"{found['incidents']:,} of {found['kib_each']} KiB")
-    for name, what in (("ready", "start → ready"), ("patch", "alert POST → patch after it")):
+    yield _row("Incidents retained", f"{found['incidents']:,} of {found['kib_each']} KiB")
+    for name, what in (("ready", "start → ready"), ("patch", "alert POST → patch after start")):
         none, some = found["none"][f"{name}_seconds"], found["archived"][f"{name}_seconds"]
         met = some <= kept.GOAL_TIMES * none
-        yield _row(f"  {what}, with none / with them", f"{none} / {some} s", "≤ 1.2 times", met)
+        yield _row(f"  {what}, empty / full", f"{none} / {some} s", "≤ 1.2 times", met)
     none, later = found["none"]["patch_seconds"], found["later_patch_seconds"]
-    yield _row("  the same between two sweeps", f"{none} / {later} s", "≤ 1.2 times", later <= kept.GOAL_TIMES * none)
-    yield _row("  the first patch before any is archived", f"{found['upgraded']['first_patch_seconds']} s")
+    yield _row(
+        "  alert POST → patch between sweeps", f"{none} / {later} s", "≤ 1.2 times", later <= kept.GOAL_TIMES * none
+    )
+    yield _row("  first patch before archiving", f"{found['upgraded']['first_patch_seconds']} s")
     for name, limit in found["limits_mib"].items():
         most = max(found[state]["peak_mib"][name] for state in ("upgraded", "archived"))
         yield _row(f"  peak RSS {name}", f"{most} MiB", f"≤ {limit} MiB", most <= limit)
@@ -94,7 +94,7 @@ def _of_kept(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
 
 def _of_idle_operators(found: Mapping[str, float]) -> Iterator[dict[str, Any]]:
     for name, mib in found.items():
-        yield _row(f"idle RSS, nothing but {name}", f"{mib} MiB")
+        yield _row(f"idle RSS, baseline {name}", f"{mib} MiB")
 
 
 def _of_storms(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
@@ -107,10 +107,10 @@ def _of_storms(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
         if shape["shape"] == storm.KILLED.name:
             yield _row("  acknowledged p50 / p99", times)
             again, most = shape["again"], shape["sent_again"]
-            yield _row("  counted twice, of those sent again", f"{again} of {most}", f"≤ {most}", again <= most)
+            yield _row("  retried alerts counted twice", f"{again} of {most}", f"≤ {most}", again <= most)
             continue
         yield _row("  acknowledged p50 / p99", times, "≤ 1000 ms", shape["p99_ms"] <= storm.GOAL_P99_MS)
-        yield _row("  refused, and sent again", refused, "0", refused == 0)
+        yield _row("  rejected and retried", refused, "0", refused == 0)
         spent = shape["cpu_ms_per_alert"]
         yield _row("  CPU per alert, gateway / all", f"{spent['gateway']:.2f} / {sum(spent.values()):.2f} ms")
 
@@ -133,16 +133,16 @@ def _of_logs(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
 def _of_series(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     one, other = found["worst_independent"], found["worst_correlated"]
     yield _row("series: false alarms, noise", one, "≤ 0.01", one <= series.GOAL_FALSE_ALARMS)
-    yield _row("  with a long memory", other, "≤ 0.05", other <= series.GOAL_FALSE_ALARMS_CORRELATED)
+    yield _row("  autocorrelated noise", other, "≤ 0.05", other <= series.GOAL_FALSE_ALARMS_CORRELATED)
     share = found["worst_found_of_10_points"]
     yield _row("series: steps of 8 MAD found in 10 points", share, "≥ 0.9", share >= series.GOAL_FOUND)
-    yield _row("series: one of 120 points", f"{found['milliseconds_per_series']} ms")
+    yield _row("series: CPU per 120 points", f"{found['milliseconds_per_series']} ms")
 
 
 def _of_correlation(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     rand, packed = found["adjusted_rand_mean"], found["compression"]
     yield _row("cascades: adjusted Rand index, mean", rand, "≥ 0.95", rand >= correlation.GOAL_RAND)
-    yield _row("  of the worst of 40 worlds", found["adjusted_rand_worst"])
+    yield _row("  worst of 40 topologies", found["adjusted_rand_worst"])
     yield _row("  alerts compressed by", f"{packed:.1%}", "≥ 90 %", packed >= correlation.GOAL_COMPRESSION)
     seconds = found["storm_cpu_seconds"]
     name = f"  a storm of {found['storm_alerts']:,} alerts, CPU"
@@ -152,50 +152,48 @@ def _of_correlation(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
 
 def _of_changes(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     share, writes, room = found["cpu_share"], found["writes_a_minute"], found["stored_mib"]
-    yield _row("journal: 5,000 objects that change all day, CPU", f"{share:.1%}", "≤ 5 %", share <= changes.GOAL_CPU)
-    yield _row("  writes a minute", writes, "≤ 3", writes <= changes.GOAL_WRITES)
+    yield _row("journal: 5,000 changing objects, CPU", f"{share:.1%}", "≤ 5 %", share <= changes.GOAL_CPU)
+    yield _row("  writes per minute", writes, "≤ 3", writes <= changes.GOAL_WRITES)
     yield _row("  stored", f"{room} MiB", "≤ 2.5 MiB", room <= changes.GOAL_MIB)
     yield _row("  memory", f"{found['resident_mib']} MiB", "≤ 100 MiB", found["resident_mib"] <= changes.GOAL_RESIDENT)
     known = found["objects_with_what_they_were"]
-    yield _row("  objects of which it is known what they were", f"{known:,}", "all", known == changes.OBJECTS)
-    yield _row("  everything is remembered for", f"{found['complete_minutes']} min")
-    yield _row("  one namespace of one journal is read in", f"{found['read_cpu_seconds']} s")
+    yield _row("  objects with a previous version", f"{known:,}", "all", known == changes.OBJECTS)
+    yield _row("  complete history", f"{found['complete_minutes']} min")
+    yield _row("  reading one namespace, CPU", f"{found['read_cpu_seconds']} s")
 
 
 def _of_similar(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     for known, by in (("a log line", found["by_log"]), ("the alert alone", found["by_alert"])):
-        yield _row(f"seen before, by {known}: first is right", f"{by['first_right']} of {by['asked']}")
-        yield _row("  of all found, wrong", f"{by['wrong']} of {by['found']}")
-    yield _row(f"  {found['records']:,} records are searched in, CPU", f"{found['search_cpu_seconds']} s")
+        yield _row(f"similar Incidents by {known}: top-1", f"{by['first_right']} of {by['asked']}")
+        yield _row("  incorrect results", f"{by['wrong']} of {by['found']}")
+    yield _row(f"  {found['records']:,} records: search CPU", f"{found['search_cpu_seconds']} s")
 
 
 def _of_remembered(found: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
     late, goal = found["wall_p99_ms"], remembered.GOAL_P99_MS
-    yield _row(f"{found['patterns']:,} incidents remembered: answer, p99", f"{late} ms", f"≤ {goal:g} ms", late <= goal)
-    yield _row("  the same, CPU", f"{found['cpu_p99_ms']} ms")
+    yield _row(f"{found['patterns']:,} stored incidents: query, p99", f"{late} ms", f"≤ {goal:g} ms", late <= goal)
+    yield _row("  query CPU, p99", f"{found['cpu_p99_ms']} ms")
     recall = found["recall"]
-    yield _row(
-        "  found of the ten nearest", f"{recall}", f"≥ {remembered.GOAL_RECALL}", recall >= remembered.GOAL_RECALL
-    )
-    yield _row("  indexed in, opened in, CPU", f"{found['index_cpu_seconds']} s, {found['open_cpu_seconds']} s")
+    yield _row("  recall@10", f"{recall}", f"≥ {remembered.GOAL_RECALL}", recall >= remembered.GOAL_RECALL)
+    yield _row("  CPU to index, to open", f"{found['index_cpu_seconds']} s, {found['open_cpu_seconds']} s")
     yield _row("  memory, file", f"{found['memory_mib']} MiB, {found['file_mib']} MiB")
     yield from _of_runbooks(found, "")
     few = found["handful"]
-    yield _row("right post-mortem found where 8 are remembered", f"{few['found']} of {few['asked']}")
-    yield _row("  one is told that is for something else", f"{few['strangers_told']} of {few['strangers']}")
+    yield _row("post-mortem top-1, 8 stored", f"{few['found']} of {few['asked']}")
+    yield _row("  false positives", f"{few['strangers_told']} of {few['strangers']}")
     if found["with_a_model"] is None:
-        yield _row("right Runbook found, with a model: NOT MEASURED", "not here", "≥ 90 %", False)
+        yield _row("Runbook top-1, with a model: NOT MEASURED", "no model", "≥ 90 %", False)
     else:
         yield from _of_runbooks(found["with_a_model"], ", with a model")
 
 
 def _of_runbooks(found: Mapping[str, Any], how: str) -> Iterator[dict[str, Any]]:
     for name, of in (
-        ("known", found["known"]),
-        ("kept apart", found["kept_apart"]),
+        ("tuning set", found["known"]),
+        ("held-out", found["kept_apart"]),
         ("undiagnosed", found["undiagnosed"]),
     ):
         share, wanted = of["first_right"] / max(of["asked"], 1), "" if name == "undiagnosed" else "≥ 90 %"
         met = share >= remembered.GOAL_RIGHT if wanted else None
-        yield _row(f"right Runbook found, {name}{how}", f"{of['first_right']} of {of['asked']}", wanted, met)
-        yield _row("  where people are told of it", f"{of['told_right']} of {of['told']}")
+        yield _row(f"Runbook top-1, {name}{how}", f"{of['first_right']} of {of['asked']}", wanted, met)
+        yield _row("  above the display threshold", f"{of['told_right']} of {of['told']}")

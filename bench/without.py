@@ -1,4 +1,4 @@
-"""Evidence with parts of it taken away: what a diagnosis is worth when they were never saved."""
+"""Removes parts of the evidence for ablation tests."""
 
 from __future__ import annotations
 
@@ -14,19 +14,19 @@ _OTHERS = frozenset({"extra", "logs", "metrics", "alerts"})
 
 
 def parts(text: str) -> frozenset[str]:
-    """``events,logs`` as a set; plurals of kinds become names of resources.
+    """Parse a list such as ``events,logs``, converting plurals to resource names.
 
-    Raises argparse.ArgumentTypeError for a name that nothing has.
+    Raises argparse.ArgumentTypeError for an unknown name.
     """
     names = frozenset(name.strip() for name in text.split(",") if name.strip())
     if unknown := sorted(names - _OTHERS - _RESOURCES.keys()):
         known = f"{', '.join(sorted(_OTHERS))}, or plurals of kinds such as events and replicasets"
-        raise argparse.ArgumentTypeError(f"nothing is called {', '.join(unknown)}; known: {known}")
+        raise argparse.ArgumentTypeError(f"unknown evidence type {', '.join(unknown)}; known: {known}")
     return frozenset(_RESOURCES.get(name, name) for name in names)
 
 
 def without(left_out: frozenset[str], evidence: Evidence) -> Evidence:
-    """The same evidence, as if ``left_out`` (names of ``parts``) had not been saved. Resources count as not asked."""
+    """Return the evidence without the given parts. Removed resources are treated as never queried."""
     return replace(
         evidence,
         objects={resource: objects for resource, objects in evidence.objects.items() if resource not in left_out},

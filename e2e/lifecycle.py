@@ -1,7 +1,6 @@
-"""`python -m e2e.lifecycle`: the chart on a real cluster: install, upgrade, rotate a key, uninstall, come back;
-and once more as docs/ say it, command by command.
+"""Tests the chart's lifecycle: install, upgrade, rotate a key, uninstall, reinstall, then the documented commands.
 
-The version before is this one with a lower number and an older CRD, packaged: a released one is not there to be taken.
+The upgrade starts from the current chart, repackaged with a lower version and an older CRD.
 """
 
 from __future__ import annotations
@@ -42,7 +41,7 @@ _LEFT_ALONE = ("events", "componentstatuses", "bindings", "podmetrics", "nodemet
 
 @dataclass(frozen=True)
 class Life:
-    """What the chapters share."""
+    """The lifecycle steps and their shared state."""
 
     api: Api
     image: str
@@ -50,15 +49,15 @@ class Life:
     say: Teller
 
     def check(self, holds: bool, claim: str, found: object = "") -> None:
-        """Raises ``Failure`` when it does not hold."""
+        """Log a passed check, or raise ``Failure``."""
         if not holds:
-            raise Failure(f"not so: {claim}; found: {found}")
+            raise Failure(f"check failed: {claim}; found: {found}")
         self.say(f"✓ {claim}")
 
-    # -- chapters ----------------------------------------------------------------------------------------
+    # Steps
 
     async def installed(self, package: Path) -> None:
-        """A fresh installation works, and nobody has seen a private key."""
+        """Check that a fresh installation works and that the release contains no private key."""
         await chart.install(self.say, package)
         await self.tested()
         text = await chart.helm("get", "manifest", chart.RELEASE, "--namespace", OPERATOR_NAMESPACE)
@@ -73,7 +72,7 @@ class Life:
         self.check("Phase:          Succeeded" in said, "helm test succeeds", said)
 
     async def upgraded(self, before: Json, known: str) -> None:
-        """Keys and Incidents are kept, and the CRD is of this version."""
+        """Check that an upgrade keeps keys and Incidents and updates the CRD."""
         keys, agents = await self.keys(), await self.agents()
         self.check(_columns(await self.api.get(f"{_CRDS}/{CRD}")) == ["Former"], "the version before has an older CRD")
         await chart.install(self.say)
@@ -88,7 +87,7 @@ class Life:
         await self.tested()
 
     async def rotated(self) -> None:
-        """One command from a workstation: the agent signs with a new key, and the old one counts for a while."""
+        """Check that the agent signs with a new key after rotation while the old key stays listed."""
         before = await self.agents()
         said = (await self.command("keys", "rotate", "diagnosis", "--namespace", OPERATOR_NAMESPACE)).out
         self.say(said.splitlines()[0])
@@ -106,7 +105,7 @@ class Life:
         self.check(len(votes) == 6, "all six votes count", sorted(votes))
 
     async def uninstalled(self, known: str) -> None:
-        """Nothing of the release is left, nothing is Terminating, and what is not of the release is kept."""
+        """Check that an uninstall removes the whole release and keeps Incidents and keys."""
         keys = await self.keys()
         await chart.helm("uninstall", chart.RELEASE, "--namespace", OPERATOR_NAMESPACE, "--wait")
         await wait_for("everything of the release to be gone", self._gone, seconds=120, say=self.say)
@@ -117,7 +116,7 @@ class Life:
         self.check(gone, "without the operator an Incident can be deleted: it has no finalizer")
 
     async def came_back(self) -> None:
-        """A new installation goes on with the keys of the one before."""
+        """Check that a reinstallation reuses the existing keys."""
         keys, agents = await self.keys(), await self.agents()
         await self.api.apply([_tls_secret(self.private)])
         await chart.install(self.say, settings=[f"gateway.tls.secretName={_TLS}"])
@@ -130,7 +129,7 @@ class Life:
         await self.api.delete(f"/api/v1/namespaces/{NAMESPACE}")
 
     async def as_the_pages_say(self) -> None:
-        """All of it is removed; then a team installs it and has its first hour with it, and removes it again."""
+        """Run the documented installation, tutorial and removal on a clean cluster."""
         async with EmptyRegistry() as registry:
             desk = Desk(self.private, f"{registry.address}/pause:missing", self.say)
             await desk.removes()
@@ -146,7 +145,7 @@ class Life:
         self.say(f"✓ {len(desk.pasted)} blocks of commands of docs/ do what their pages say")
 
     async def ended(self, *namespaces: str) -> None:
-        """None of them stays Terminating."""
+        """Wait until the namespaces are deleted."""
 
         async def gone() -> None:
             if left := [n for n in namespaces if await self.api.find(f"/api/v1/namespaces/{n}")]:
@@ -155,10 +154,10 @@ class Life:
         await wait_for(f"namespaces {', '.join(namespaces)} to end", gone, seconds=180, say=self.say)
         self.check(True, f"no namespace stays Terminating: {', '.join(namespaces)}")
 
-    # -- looking -----------------------------------------------------------------------------------------
+    # Helpers
 
     async def incident(self, name: str) -> Json:
-        """A rollout that refers to a ConfigMap which nobody made, reported by hand; answers the Incident at its end."""
+        """Roll out a missing ConfigMap reference, trigger an Incident manually and return its final state."""
         documents = read(ROOT / "e2e" / "workloads" / "web.yaml", {"NAMESPACE": NAMESPACE, "IMAGE": self.image})
         for document in documents:
             document["metadata"]["name"] = name
@@ -172,7 +171,7 @@ class Life:
         await wait_for(f"deployment/{name} to be available", available, seconds=60, say=self.say)
         container = {"name": "web", "envFrom": [{"configMapRef": {"name": "nobody-made-it"}}]}
         await self.api.merge(deployment(NAMESPACE, name), {"spec": {"template": {"spec": {"containers": [container]}}}})
-        # Until the kubelet has tried, and a controller has seen it.
+        # Give the kubelet and controllers time to report the failure.
         await asyncio.sleep(10)
         await self.command("trigger", f"deployment/{name}", "--namespace", NAMESPACE, "--reason", "it does not start")
 
@@ -201,13 +200,13 @@ class Life:
         path = "/apis/rbac.authorization.k8s.io/v1/clusterroles/incident-commander-setup"
         account = f"/api/v1/namespaces/{OPERATOR_NAMESPACE}/serviceaccounts/setup"
         left = [p for p in (path, account) if await self.api.find(p) is not None]
-        self.check(not left, "the hook's identity and rights are gone", left)
+        self.check(not left, "the hook's identity and permissions are gone", left)
         policy = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies/" + guarded.POLICY
         held = await self.api.find(policy) is not None
-        self.check(held, "the policy that holds the hook stays: it was there before the hook's rights")
+        self.check(held, "the admission policy that restricts the hook remains")
 
     async def _gone(self) -> None:
-        """Raises ``NotYet`` with every object of the release, of any kind, and every Terminating pod."""
+        """Raise ``NotYet`` while any release object or terminating pod remains."""
         kinds = (await run("kubectl", "api-resources", "--verbs=list", "--output=name")).out.split()
         asked = ",".join(kind for kind in kinds if not kind.startswith(_LEFT_ALONE))
         label = f"app.kubernetes.io/instance={chart.RELEASE}"
@@ -222,7 +221,7 @@ class Life:
 
 
 async def package_before(folder: Path) -> Path:
-    """The chart with a lower number and an older CRD, as `helm package` makes it."""
+    """Package the chart with a lower version and an older CRD."""
     await chart.helm("package", str(CHART), "--destination", str(folder))
     (archive,) = folder.glob("*.tgz")
     with tarfile.open(archive) as tar:
@@ -235,7 +234,7 @@ async def package_before(folder: Path) -> Path:
         {"name": "Former", "type": "string", "jsonPath": ".spec.f"}
     ]
     file.write_text(yaml.safe_dump(crd))
-    # Its hook must not mend what is meant to be old: it has the image of this version.
+    # The hook runs the current image, so stop it from updating the deliberately old CRD.
     hook = source / "templates" / "hooks" / "setup.yaml"
     hook.write_text(hook.read_text().replace('ternary "apply" "check"', 'ternary "--help" "check"'))
     await chart.helm("package", str(source), "--version=0.0.1", "--destination", str(folder))
@@ -244,7 +243,7 @@ async def package_before(folder: Path) -> Path:
 
 
 def _tls_secret(folder: Path) -> Json:
-    """A certificate for the gateway, as cert-manager would make it."""
+    """Build a TLS Secret for the gateway in cert-manager's format."""
     pair = Authority(folder / "pki").issue("gateway", "gateway", alternative_names=["DNS:gateway"])
     files = {"tls.crt": pair.certificate, "tls.key": pair.key}
     data = {name: base64.b64encode(file.read_bytes()).decode() for name, file in files.items()}
@@ -266,7 +265,7 @@ async def main() -> int:
         cluster = await bring_up(say)
         stack.push_async_callback(take_down, cluster, say)
         if not cluster.local:
-            raise Failure("this plays on the project's local cluster only; unset KUBECONFIG")
+            raise Failure("the lifecycle test requires the local cluster; unset KUBECONFIG")
         private = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="incident-commander-lifecycle-")))
         api = await stack.enter_async_context(Api(private))
         await chart.have_image(say)
@@ -289,7 +288,7 @@ async def main() -> int:
         await life.uninstalled(known)
         await life.came_back()
         await life.as_the_pages_say()
-    say("the chart's life: passed")
+    say("chart lifecycle: passed")
     return 0
 
 

@@ -1,4 +1,4 @@
-"""`python -m e2e outages DIR`: written outages, played live; what the operator makes of each, and how soon."""
+"""Run externally defined outages on a live cluster and report each result and recovery time."""
 
 from __future__ import annotations
 
@@ -27,30 +27,30 @@ from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 
 POLICY = ROOT / "e2e" / "outage-policy.yaml"
 SERVING, TOGETHER = 8 * (os.cpu_count() or 1), 2 * (os.cpu_count() or 1)
-"""Applications that serve at the same time, and those that start or are broken: more, and the machine breaks them."""
+"""The maximum numbers of running applications and of concurrent starts or faults. More would overload the host."""
 SERVED_SECONDS = FIRST_ROLLOUT.total_seconds() + 30
-"""From then on a release is known to have served, and can be gone back to."""
+"""How long a release must run to become a valid rollback target."""
 UP_SECONDS, LONGEST_SECONDS = 180, 420
-"""Until the application is up; and from its break until nobody waits any longer."""
+"""Timeouts for application start-up and for recovery after the fault."""
 QUIET_SECONDS = 45
-"""Handed over, and nothing was done since: nothing more will come."""
+"""How long to keep watching after an escalation."""
 PASSES = 5
-"""In a row: all is well for good."""
+"""Consecutive passing health checks that confirm recovery."""
 _EVERY_SECONDS = 2
 
 
 def asked(arguments: list[str]) -> Coroutine[None, None, int]:
-    """Playing what a command line asks for; answers 0 when all were mended or rightly handed over."""
+    """Parse the arguments and return the run, which yields 0 if every outage was fixed or correctly escalated."""
     parser = argparse.ArgumentParser(prog="python -m e2e outages", description=__doc__)
     parser.add_argument("folder", type=Path, metavar="DIR", help="holds a folder for each outage; see e2e/README.md")
-    parser.add_argument("--only", action="append", default=[], metavar="NAME", help="play this one; may be repeated")
-    parser.add_argument("--bundles", type=Path, metavar="DIR", help="mend nothing; record the evidence as DIR/NAME")
+    parser.add_argument("--only", action="append", default=[], metavar="NAME", help="run only this outage; repeatable")
+    parser.add_argument("--bundles", type=Path, metavar="DIR", help="save bundles as DIR/NAME without remediating")
     options = parser.parse_args(arguments)
     return _play(find(options.folder, options.only), options.bundles)
 
 
 async def _play(outages: Sequence[Outage], bundles: Path | None) -> int:
-    """Each in a namespace of its own: all start and serve, then some at a time are broken."""
+    """Start each application in its own namespace, then inject the faults a few at a time."""
     say = Teller()
     played: list[Played] = []
     async with AsyncExitStack() as stack:
@@ -73,7 +73,7 @@ async def _play(outages: Sequence[Outage], bundles: Path | None) -> int:
             await asyncio.gather(*map(play, group))
     played.sort(key=lambda one: one.outage.name)
     print(f"\n{table(played)}\n", flush=True)
-    say(f"all of it: {OUT.relative_to(ROOT)}/outages.json; Incidents, pods and logs beside it")
+    say(f"results: {OUT.relative_to(ROOT)}/outages.json; Incidents, pods and logs beside it")
     return 0 if all(one.result in ("mended", "handed over") for one in played) else 1
 
 
@@ -111,23 +111,23 @@ async def _play_one(suite: Suite, scene: Scenario, outage: Outage, slots: asynci
 
 
 async def _start(stage: Stage, outage: Outage) -> None:
-    # As people do it: what was applied last is then written on each object.
+    # Use client-side apply, as users do, so that objects get the last-applied annotation.
     await run("kubectl", "apply", "--filename=-", stdin=outage.manifest(stage.variables))
 
     async def up() -> None:
-        if not await _well(stage, outage):
-            raise NotYet("well.sh says no")
+        if not await _is_healthy(stage, outage):
+            raise NotYet("well.sh failed")
 
-    await wait_for("the application to be well", up, seconds=UP_SECONDS, say=stage.say, every=_EVERY_SECONDS)
+    await wait_for("the application to be healthy", up, seconds=UP_SECONDS, say=stage.say, every=_EVERY_SECONDS)
     stage.say("serving")
 
 
 async def _break(stage: Stage, outage: Outage) -> None:
     await stage.calm()
-    if not await _well(stage, outage):
-        raise Failure("well.sh says no before anything was broken")
+    if not await _is_healthy(stage, outage):
+        raise Failure("well.sh failed before the fault was injected")
     if stage.recorder is None:
-        # Not before: a slow start is no outage. And without a policy nothing is mended.
+        # Apply the policy only now, so that a slow start is not remediated.
         await stage.api.apply(read(POLICY, stage.variables))
     ran = await _script(stage, outage, "break.sh")
     if ran.code:
@@ -136,7 +136,7 @@ async def _break(stage: Stage, outage: Outage) -> None:
 
 
 async def _watch(stage: Stage, played: Played) -> None:
-    """Until all is well for good and its Incidents have ended, or until nothing more will come."""
+    """Wait until the application recovers and its Incidents finish, or no further action is expected."""
     broken = time.monotonic()
     passes, ended = 0, None
     before: dict[str, dict[str, object]] = {}
@@ -144,10 +144,10 @@ async def _watch(stage: Stage, played: Played) -> None:
         if played.fired is None:
             if any(alert.endswith(" firing") for alert in await stage.monitoring.alerts(stage.namespace)):
                 played.fired = now
-                before = await _kept(stage, played.outage)
+                before = await _read_protected_fields(stage, played.outage)
                 stage.say(f"an alert fires after {now:.0f} s")
         else:
-            passes = passes + 1 if await _well(stage, played.outage) else 0
+            passes = passes + 1 if await _is_healthy(stage, played.outage) else 0
             if passes == 1:
                 played.green = now
             incidents = await stage.incidents()
@@ -158,17 +158,17 @@ async def _watch(stage: Stage, played: Played) -> None:
                 if passes >= PASSES or (not passes and now - ended > QUIET_SECONDS):
                     break
         await asyncio.sleep(_EVERY_SECONDS)
-    if played.fired is None and await _well(stage, played.outage):
+    if played.fired is None and await _is_healthy(stage, played.outage):
         raise Failure("break.sh broke nothing: no alert fires, and well.sh passes")
     if passes < PASSES:
         played.green = None
-    after = await _kept(stage, played.outage)
+    after = await _read_protected_fields(stage, played.outage)
     for field, was in before.items():
         played.changed += [f"{field} ({name})" for name, value in was.items() if after[field].get(name) != value]
 
 
-async def _kept(stage: Stage, outage: Outage) -> dict[str, dict[str, object]]:
-    """What stands in the fields that nobody may change."""
+async def _read_protected_fields(stage: Stage, outage: Outage) -> dict[str, dict[str, object]]:
+    """Read the fields that must not change."""
     found = {}
     for field in outage.never:
         kind = field.partition("/")[0]
@@ -178,7 +178,7 @@ async def _kept(stage: Stage, outage: Outage) -> dict[str, dict[str, object]]:
     return found
 
 
-async def _well(stage: Stage, outage: Outage) -> bool:
+async def _is_healthy(stage: Stage, outage: Outage) -> bool:
     return (await _script(stage, outage, "well.sh")).code == 0
 
 
@@ -187,7 +187,7 @@ async def _script(stage: Stage, outage: Outage, name: str) -> Ran:
 
 
 async def _keep_breaker_closed(suite: Suite) -> None:
-    """As an administrator would: what fails in one outage must not keep the others back."""
+    """Reset the circuit breaker whenever it trips, so that one outage does not block the others."""
     place = f"/api/v1/namespaces/{OPERATOR_NAMESPACE}/configmaps/{BREAKER_CONFIG_MAP}"
     while True:
         record = await suite.api.find(place)

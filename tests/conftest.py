@@ -1,4 +1,4 @@
-"""Fixtures for every test: a real API server, bare or with everything installed, for those that ask for one."""
+"""Plugins and settings for all tests."""
 
 import os
 
@@ -7,12 +7,12 @@ from hypothesis import settings
 
 pytest_plugins = ["tests.python_only", "tests.units", "tests.controlplane.fixtures", "tests.functional.installed"]
 
-# Charts and CRDs are read in thousands of lines: libyaml, which the product uses, takes a twentieth of the time.
+# libyaml, which the product also uses, parses the large charts and CRDs twenty times faster.
 yaml.SafeLoader = yaml.CSafeLoader
 
-# API servers, Helm and kubectl live for seconds here: a fifth of their time went into tidying up memory.
+# Short-lived API servers, Helm and kubectl otherwise spend a fifth of their time on garbage collection.
 os.environ.setdefault("GOGC", "400")
 
-# How long an example takes says more about the machine than about the code.
+# An example's duration depends more on the machine than on the code.
 settings.register_profile("project", deadline=None)
 settings.load_profile("project")

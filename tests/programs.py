@@ -1,6 +1,6 @@
-"""The programs that tests need beside Python's: got in the background, while tests run that need none.
+"""Installs external test dependencies in the background while other tests run.
 
-`python -m tests.programs` begins that and prints the process group that does it; `out/programs.log` is how far it is.
+`python -m tests.programs` starts the installer and prints its process group. It logs to `out/programs.log`.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _LOCK = ROOT / "out" / "programs.lock"
 
 
 def begin() -> int:
-    """Get what is missing, in a process of its own; its process group. When this returns, `being_got` is true."""
+    """Fork the installer and return its process group. The lock is held when this returns."""
     _LOCK.parent.mkdir(exist_ok=True)
     lock = os.open(_LOCK, os.O_WRONLY | os.O_CREAT)
     fcntl.flock(lock, fcntl.LOCK_EX)
@@ -30,21 +30,21 @@ def begin() -> int:
     for number in (1, 2):
         os.dup2(log, number)
     _get()
-    os._exit(0)  # with this the lock is free
+    os._exit(0)  # releases the lock
 
 
 def being_got() -> bool:
-    """Whether somebody gets programs for this checkout now."""
+    """Return True while an installer is running for this checkout."""
     return _lock(fcntl.LOCK_SH | fcntl.LOCK_NB) is False
 
 
 def api_server_is_to_come() -> bool:
-    """Whether tests that need an API server had better be run last."""
+    """Return True if the API server is still being installed."""
     return being_got() and not isinstance(find(), Assets)
 
 
 def wait() -> None:
-    """Until nobody gets any more: what is not there then will not come."""
+    """Wait for the installer to finish."""
     _lock(fcntl.LOCK_SH)
 
 
@@ -60,7 +60,7 @@ def _lock(how: int) -> bool:
 
 
 def _get() -> None:
-    from tests import postgresql, realmodel  # they wait for us
+    from tests import postgresql, realmodel  # these modules import this one
     from tests.rules import promtool
 
     def say(line: str) -> None:

@@ -1,10 +1,8 @@
-"""Units: tests that run one after the other in one process, since they share something that is slow to start.
+"""Groups tests into units that run in one worker and share expensive resources.
 
-What a unit shares is made for its first test that asks (`shared`) and ends with its last, so that no API server idles
-beside tests that need none. pytest-xdist hands out whole units, in this order of the tests: first those that wait for
-others most of their time, so that none is left last. Where the programs that they need are still being got
-(`tests.programs`), they come last instead. One worker begins with those that only compute, for the time in which all
-others wait.
+A resource starts on first use (`shared`) and stops after the unit's last test, so no API server sits idle.
+pytest-xdist schedules whole units. Slow units that need external binaries run first, or last while `tests.programs` is
+still installing them. One worker starts with CPU-bound units, to use the time that the others spend waiting.
 """
 
 from __future__ import annotations
@@ -46,20 +44,20 @@ _ends = contextlib.ExitStack()
 
 
 def unit_of(nodeid: str) -> str:
-    """The unit of a test: its file, or itself, unless said otherwise above."""
+    """Return a test's unit: its entry in ``_TOGETHER``, else the test itself for simulations, else its file."""
     alone = nodeid if nodeid.startswith(_EACH_ALONE) else nodeid.partition("::")[0]
     return next((unit for start, unit in _TOGETHER.items() if nodeid.startswith(start)), alone)
 
 
 def shared(name: str, make: Callable[[], AbstractContextManager[Any]]) -> Any:
-    """The one of this name in this unit; made when there is none."""
+    """Return the unit's resource of this name, creating it on first use."""
     if name not in _made:
         _made[name] = _ends.enter_context(make())
     return _made[name]
 
 
 class Units(LoadScopeScheduling):
-    """Whole units to each worker, in the order in which the tests were collected; to the last what computes first."""
+    """Assigns whole units in collection order. The last worker takes CPU-bound units first."""
 
     def _split_scope(self, nodeid: str) -> str:
         return unit_of(nodeid)
@@ -86,7 +84,7 @@ def pytest_configure_node(node: Any) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection() -> Iterator[None]:
-    """What is collected stays to the end: the garbage collector need not go through it, not then and not later."""
+    """Exclude collected objects from garbage collection, because they live for the whole session."""
     gc.disable()
     try:
         return (yield)
@@ -110,7 +108,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> None:
-    """After the fixtures of the unit's last test have ended."""
+    """Stop the unit's resources after the fixtures of its last test are torn down."""
     if nextitem is None or unit_of(nextitem.nodeid) != unit_of(item.nodeid):
         end()
 
@@ -120,7 +118,7 @@ def pytest_sessionfinish() -> None:
 
 
 def end() -> None:
-    """End everything that the unit shared, and forget how its commands set up logs."""
+    """Stop the unit's shared resources and reset the logging configuration."""
     _made.clear()
     _ends.close()
     structlog.reset_defaults()

@@ -1,5 +1,5 @@
 name: A diagnosis was wrong
-description: Another cause was named, or none, or the fix did not fit
+description: The cause was wrong or missing, or the fix was unsuitable
 labels: [diagnosis]
 body:
   - type: textarea
@@ -18,5 +18,5 @@ body:
     attributes:
       label: A bundle, if you may share one
       description: >-
-        `incident-commander bundle -n NAMESPACE -o DIRECTORY` writes one. Known kinds of secrets are taken out, but read it before
-        you attach it: everybody can download it from here.
+        `incident-commander bundle -n NAMESPACE -o DIRECTORY` writes one. Known kinds of secrets are redacted, but read it before
+        you attach it: attachments are public.

@@ -1,4 +1,4 @@
-name: Something is missing
+name: Feature request
 description: An action, a cause, a channel, a setting, a page
 labels: [enhancement]
 body:

@@ -1,5 +1,5 @@
-name: Something does not work
-description: An error, a crash, or something other than the documentation says
+name: Bug report
+description: An error, a crash, or behaviour that differs from the documentation
 labels: [bug]
 body:
   - type: markdown
@@ -14,7 +14,7 @@ body:
   - type: textarea
     id: steps
     attributes:
-      label: How can it be repeated?
+      label: Steps to reproduce
       description: Commands, resources and chart values, without secrets.
     validations: {required: true}
   - type: input

@@ -1,5 +1,5 @@
-# Lint and tests on every change, on each Python that the locked dependencies have wheels for; the scenarios on kind, which is
-# what most people have. Actions are pinned by commit, so that nobody can change what runs here by moving a tag.
+# Runs lint and tests on every Python version that the locked dependencies support, and the scenarios on kind.
+# Actions are pinned by commit, so moving a tag cannot change what runs.
 name: ci
 on:
   push: {branches: [main]}
@@ -22,7 +22,7 @@ jobs:
         with: {python-version: "${{ matrix.python }}"}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version: "1.26", cache: false}
-      - name: Keep what is built from Go modules
+      - name: Cache the cluster binaries
         uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
         with:
           path: ~/.cache/incident-commander
@@ -40,7 +40,7 @@ jobs:
         with: {python-version: "3.11"}
       - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
         with: {go-version: "1.26", cache: false}
-      - name: Keep what is built from Go modules
+      - name: Cache the cluster binaries
         uses: actions/cache@55cc8345863c7cc4c66a329aec7e433d2d1c52a9 # v6.1.0
         with:
           path: ~/.cache/incident-commander

@@ -1,1 +1,1 @@
-"""What the scenarios stand on: a cluster, its monitoring, the operator's processes, and reports."""
+"""The end-to-end harness: cluster, monitoring, operator processes and reports."""

@@ -1,4 +1,4 @@
-"""The API server as the administrator, through `kubectl proxy`: every way to log in that kubectl knows works here."""
+"""An administrator's API client. It uses `kubectl proxy`, so every kubectl authentication method works."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ Json = dict[str, Any]
 INCIDENTS = "/apis/incidentcommander.io/v1alpha1"
 _FIELD_MANAGER = "incident-commander-e2e"
 _TIMEOUT = aiohttp.ClientTimeout(total=30)
-# A kind's first list is refused (429) until the API server has read the kind itself: https://kep.k8s.io/4568.
+# The first LIST of a kind returns 429 until its watch cache is initialised: https://kep.k8s.io/4568.
 _PAUSES = (0.1, 0.2, 0.5, 1.0, 2.0)
 
 
 class ApiError(Failure):
-    """The API server's refusal."""
+    """An error response from the API server."""
 
     def __init__(self, status: int, message: str) -> None:
         super().__init__(message)
@@ -31,7 +31,7 @@ class ApiError(Failure):
 
 
 class Api:
-    """Requests by path. ``async with`` starts and ends the proxy, which listens in ``folder`` only."""
+    """An API client. ``async with`` runs the proxy on a Unix socket in ``folder``."""
 
     def __init__(self, folder: Path) -> None:
         self._socket = folder / "kube-api.sock"
@@ -50,7 +50,7 @@ class Api:
         assert self._proxy.stdout is not None
         said = await asyncio.wait_for(self._proxy.stdout.readline(), 20)
         if not self._socket.exists():
-            raise Failure(f"kubectl proxy does not start: {said.decode().strip()}")
+            raise Failure(f"kubectl proxy failed to start: {said.decode().strip()}")
         connector = aiohttp.UnixConnector(str(self._socket), limit=32)
         self._session = aiohttp.ClientSession("http://localhost", connector=connector, timeout=_TIMEOUT)
         return self
@@ -63,7 +63,7 @@ class Api:
             await self._proxy.wait()
 
     async def get(self, path: str, **query: str) -> Json:
-        """One object, or a list."""
+        """Get an object or list, retrying on 429."""
         for pause in _PAUSES:
             try:
                 return await self._request("GET", path, query=query)
@@ -74,7 +74,7 @@ class Api:
         return await self._request("GET", path, query=query)
 
     async def find(self, path: str) -> Json | None:
-        """One object, or None where it does not exist."""
+        """Get an object, or None if it does not exist."""
         try:
             return await self.get(path)
         except ApiError as error:
@@ -83,24 +83,24 @@ class Api:
             raise
 
     async def items(self, path: str, **query: str) -> list[Json]:
-        """The items of a list."""
+        """Return the items of a list."""
         found = (await self.get(path, **query)).get("items") or []
         return list(found)
 
     async def post(self, path: str, body: Json) -> Json:
-        """Create."""
+        """Create an object."""
         return await self._request("POST", path, body)
 
     async def put(self, path: str, body: Json) -> Json:
-        """Replace."""
+        """Replace an object."""
         return await self._request("PUT", path, body)
 
     async def merge(self, path: str, body: Json) -> Json:
-        """Strategic merge patch for built-in kinds, as `kubectl patch` does it."""
+        """Apply a strategic merge patch to a built-in kind."""
         return await self._request("PATCH", path, body, content_type="application/strategic-merge-patch+json")
 
     async def delete(self, path: str) -> None:
-        """Delete, if it exists."""
+        """Delete an object if it exists."""
         try:
             await self._request("DELETE", path)
         except ApiError as error:
@@ -108,7 +108,7 @@ class Api:
                 raise
 
     async def apply(self, documents: Sequence[Json]) -> None:
-        """Server-side apply, in the given order."""
+        """Apply the documents in order with server-side apply."""
         for document in documents:
             query = {"fieldManager": _FIELD_MANAGER, "force": "true"}
             await self._request("PATCH", path_of(document), document, "application/apply-patch+yaml", query)
@@ -133,7 +133,7 @@ class Api:
 
 
 def path_of(document: Json) -> str:
-    """The URL path of an object that is written down in full."""
+    """Return the API path of a manifest."""
     version, kind, meta = document["apiVersion"], document["kind"], document["metadata"]
     base = f"/apis/{version}" if "/" in version else f"/api/{version}"
     namespace = f"/namespaces/{meta['namespace']}" if meta.get("namespace") else ""
@@ -143,12 +143,12 @@ def path_of(document: Json) -> str:
 
 
 def deployment(namespace: str, name: str) -> str:
-    """The path of a Deployment."""
+    """Return the API path of a Deployment."""
     return f"/apis/apps/v1/namespaces/{namespace}/deployments/{name}"
 
 
 def incidents(namespace: str) -> str:
-    """The path of a namespace's Incidents."""
+    """Return the API path of a namespace's Incidents."""
     return f"{INCIDENTS}/namespaces/{namespace}/incidents"
 
 

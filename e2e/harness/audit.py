@@ -1,4 +1,4 @@
-"""What an incident cost: the mutating requests about it in the API server's audit log."""
+"""Counts an incident's mutating requests in the API server's audit log."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Write:
 
     @property
     def what(self) -> str:
-        """Who did what, without names of objects."""
+        """The user, verb and resource."""
         return f"{self.user.rsplit(':', 1)[-1]} {self.verb} {self.resource}"
 
 
@@ -44,31 +44,31 @@ class Cost:
     refused: tuple[Write, ...]
 
     def to_workloads(self) -> list[Write]:
-        """Stored writes to anything but the Incident and its Events, without ownership handovers."""
+        """Return stored writes, excluding Incidents, Events and ownership handovers."""
         return [w for w in self.stored if not w.handover and not w.resource.startswith(("incidents", "events"))]
 
     def counted(self) -> list[tuple[str, int]]:
-        """Stored writes by who and what, the most frequent first."""
+        """Count stored writes by user, verb and resource, most frequent first."""
         return Counter(w.what for w in self.stored).most_common()
 
 
 class AuditLog:
-    """The part of the log that is written from now on."""
+    """The audit log entries written after this object is created."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
         self._start = path.stat().st_size
 
     def rights(self, accounts_of: str) -> Iterator[tuple[Right, bool]]:
-        """What the operator's ServiceAccounts have asked for, and whether RBAC allowed it."""
+        """Yield each permission that the operator's ServiceAccounts used, and whether RBAC allowed it."""
         return asked(self._path, self._start, accounts_of)
 
     def cost(
         self, namespace: str, incidents: Sequence[str], accounts_of: str, *, home: str = "", nodes: Sequence[str] = ()
     ) -> Cost:
-        """Of these Incidents: they, their Events, and what the operator's ServiceAccounts wrote beside them.
+        """Collect writes to the Incidents and their Events, and the operator's writes to the namespace and nodes.
 
-        ``home``: where the Incidents are, if not in ``namespace``; ``nodes``: objects of no namespace that count, too.
+        ``home`` is the Incidents' namespace, if it differs from ``namespace``.
         """
         stored, dry_runs, refused = [], [], []
         operator = f"system:serviceaccount:{accounts_of}:"
@@ -88,7 +88,7 @@ class AuditLog:
         return Cost(tuple(stored), tuple(dry_runs), tuple(refused))
 
     def _writes(self, named: Sequence[str]) -> Iterator[Write]:
-        """Those in whose lines at least one of these words stands: most are not worth parsing."""
+        """Yield the writes whose log line contains one of the names. Other lines are not parsed."""
         words = [word.encode() for word in named]
         with self._path.open("rb") as log:
             log.seek(self._start)

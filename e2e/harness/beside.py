@@ -1,6 +1,6 @@
-"""Prometheus, Alertmanager and kube-state-metrics beside any cluster: processes here that ask through its API server.
+"""Monitoring for an external cluster.
 
-For a cluster that KUBECONFIG names, of which nothing is known but how to log in.
+Prometheus, Alertmanager and kube-state-metrics run as local processes and need only access to the API server.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ _TIMEOUT = aiohttp.ClientTimeout(total=10)
 
 @dataclass(frozen=True)
 class Beside:
-    """What is made for them: addresses, and a folder that nobody else may read."""
+    """The addresses and private directory of the monitoring processes."""
 
     private: Path
     prometheus: str
@@ -43,7 +43,7 @@ class Beside:
     token: Path
 
     async def reload(self, folder: Path) -> None:
-        """Take rules and routes from this folder from now on."""
+        """Switch to the rules and routes in a directory."""
         current = self.private / "current"
         current.unlink(missing_ok=True)
         current.symlink_to(folder)
@@ -51,13 +51,13 @@ class Beside:
             for address in (self.prometheus, self.alertmanager):
                 async with session.post(f"http://{address}/-/reload") as answer:
                     if answer.status != 200:
-                        raise Failure(f"{address} refuses its configuration: {await answer.text()}")
+                        raise Failure(f"{address} rejected its configuration: {await answer.text()}")
 
 
 async def start(stack: AsyncExitStack, api: Api, identities: Identities, logs: Path, say: Teller) -> Monitoring:
-    """Start all three; the stack ends them."""
+    """Start the monitoring processes and register their shutdown on the stack."""
     alertmanager = find_program("prometheus-alertmanager", "alertmanager")
-    say("building Prometheus and kube-state-metrics, where they are not in the cache")
+    say("building Prometheus and kube-state-metrics unless cached")
     if await stream(str(layout.HERE / "binaries"), "prometheus", "kube-state-metrics", seconds=_BUILD_SECONDS):
         raise Failure("Prometheus could not be built; the reason is above")
     await api.apply(_account())
@@ -103,11 +103,11 @@ async def start(stack: AsyncExitStack, api: Api, identities: Identities, logs: P
     for program in programs:
         stack.push_async_callback(program.end)
         await program.start()
-    await wait_for("monitoring to answer", lambda: _answering(here, programs), seconds=60, say=say)
+    await wait_for("monitoring to answer", lambda: _check_ready(here, programs), seconds=60, say=say)
     return Monitoring(private, here.reload, f"http://{here.prometheus}", f"http://{here.alertmanager}")
 
 
-async def _answering(here: Beside, programs: list[Program]) -> None:
+async def _check_ready(here: Beside, programs: list[Program]) -> None:
     for program in programs:
         program.check()
     try:
@@ -142,7 +142,7 @@ def _account() -> list[Json]:
 
 
 async def remove_account(api: Api) -> None:
-    """What lives outside of the operator's namespace."""
+    """Delete the monitoring account's cluster-scoped RBAC objects."""
     for kind in ("clusterroles", "clusterrolebindings"):
         await api.delete(f"/apis/rbac.authorization.k8s.io/v1/{kind}/{_ACCOUNT}")
 

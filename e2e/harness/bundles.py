@@ -1,4 +1,4 @@
-"""Evidence of each scenario as a bundle: what the tools answered while it was broken."""
+"""Records each scenario's evidence as a bundle while its fault is active."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _SECONDS = 120
 
 
 class Recorded(Exception):
-    """There is nothing more to do: the scenario is left broken, as it was recorded."""
+    """Stops a scenario after its bundle is recorded, leaving the fault in place."""
 
 
 @dataclass(frozen=True)
@@ -24,14 +24,14 @@ class Recorder:
     folder: Path
     monitoring: Monitoring
     slots: asyncio.Semaphore = field(default_factory=lambda: asyncio.Semaphore(2))
-    """On two cores, all at once would each take minutes, and show a time of minutes."""
+    """Limits concurrency. Otherwise each recording takes minutes on two cores and is no longer a snapshot."""
 
     def place(self, scenario: str) -> Path:
-        """Where a scenario's bundle goes."""
+        """Return the directory of a scenario's bundle."""
         return self.folder / scenario
 
     async def record(self, scenario: str, namespace: str, incident: str, kubeconfig: Path) -> None:
-        """What is known about an Incident now, as a user would record it. Raises ``Failure``."""
+        """Record an Incident's bundle with the CLI. Raises ``Failure``."""
         self.folder.mkdir(parents=True, exist_ok=True)
         async with self.slots:
             await run(

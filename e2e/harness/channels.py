@@ -1,4 +1,4 @@
-"""Where people read and decide: every product that takes messages, on loopback, as its maker documents it."""
+"""Loopback fakes of every notification destination, following the vendors' documentation."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _ROLE = "e2e-deciding"
 
 @dataclass(frozen=True)
 class Channels:
-    """The products by type, each of which is the name of its destination, and what the coordinator is told of them."""
+    """The fake services by destination name, and the coordinator settings that point to them."""
 
     products: Mapping[str, Product]
     slack: SocketMode
@@ -34,15 +34,15 @@ class Channels:
     settings: Mapping[str, str]
 
     def read(self, about: str) -> dict[str, list[str]]:
-        """The messages in which that stands, by product and in order."""
+        """Return each service's messages that contain the text, in order."""
         return {name: [text for text in product.read if about in text] for name, product in self.products.items()}
 
 
 @asynccontextmanager
 async def channels(api: Api, folder: Path, members: Mapping[str, str]) -> AsyncIterator[Channels]:
-    """Serve them. ``members``: of the chat's workspace, by ID, with the names of their users on the cluster.
+    """Serve the fake services, then save their messages in the report's ``channels`` directory.
 
-    What was sent is kept in ``channels`` of the reports.
+    ``members`` maps chat user IDs to Kubernetes user names.
     """
     slack, pagerduty, opsgenie = SocketMode(), PagerDuty(), Opsgenie()
     own = {product.type: product for product in (slack, pagerduty, opsgenie)}
@@ -58,7 +58,7 @@ async def channels(api: Api, folder: Path, members: Mapping[str, str]) -> AsyncI
         for setting, content in (("DESTINATIONS", destinations), ("PEOPLE", people)):
             (file := folder / f"{setting.lower()}.yaml").write_text(yaml.safe_dump(content))
             settings[f"INCIDENT_COMMANDER_NOTIFY_{setting}_FILE"] = str(file)
-        await _let_decide(api, sorted(members.values()))
+        await _grant_impersonation(api, sorted(members.values()))
         try:
             yield Channels(products, slack, pagerduty, opsgenie, settings)
         finally:
@@ -67,8 +67,8 @@ async def channels(api: Api, folder: Path, members: Mapping[str, str]) -> AsyncI
                 (kept / f"{name}.txt").write_text("\n\n".join([*product.read, ""]))
 
 
-async def _let_decide(api: Api, users: list[str]) -> None:
-    """The coordinator may act in their names, as the chart has it for ``notifications.people``."""
+async def _grant_impersonation(api: Api, users: list[str]) -> None:
+    """Let the coordinator impersonate the users, as the chart does for ``notifications.people``."""
     meta = {"name": _ROLE, "labels": dict(MARK)}
     rule = {"apiGroups": [""], "resources": ["users"], "resourceNames": users, "verbs": ["impersonate"]}
     ref = {"apiGroup": _RBAC, "kind": "ClusterRole", "name": _ROLE}

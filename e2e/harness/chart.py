@@ -37,22 +37,22 @@ _PODS = f"/api/v1/namespaces/{OPERATOR_NAMESPACE}/pods"
 
 
 async def have_image(say: Teller, name: str = IMAGE) -> None:
-    """Build the Dockerfile as users do, and give it to the node."""
-    say(f"building {name} of the Dockerfile")
+    """Build the operator image and load it into the node."""
+    say(f"building {name} from the Dockerfile")
     command = [str(layout.HERE / "load-image"), name, "--build", str(CHART.parents[1])]
     if code := await stream(*command, seconds=_BUILD_SECONDS):
         raise Failure(f"the image was not built (exit code {code}); the reason is above")
 
 
 async def helm(*arguments: str, check: bool = True) -> str:
-    """Run Helm against KUBECONFIG's cluster; answers what it printed."""
+    """Run Helm against the current cluster and return its output."""
     binaries = await run(str(layout.HERE / "binaries"), "helm", seconds=_BUILD_SECONDS)
     ran = await run(f"{binaries.out.strip()}/helm", *arguments, seconds=_HELM_SECONDS + 30, check=check)
     return ran.out
 
 
 async def make_room(api: Api, say: Teller) -> None:
-    """Remove what an earlier run installed, by Helm or not: Helm takes over nothing that is not its own."""
+    """Remove any earlier installation, because Helm does not adopt existing objects."""
     await remove_release(api, say)
     await uninstall(api, say)
 
@@ -64,10 +64,10 @@ async def make_room(api: Api, say: Teller) -> None:
 
 
 async def remove_release(api: Api, say: Teller) -> None:
-    """Remove what an earlier run with the chart left on a kept cluster: its pods would act beside ours.
+    """Uninstall an earlier run's release and wait for its pods to terminate.
 
-    Returns when they have ended. They outlive their rights by up to their grace period, and what they ask meanwhile is
-    refused.
+    The pods would compete with this run's operator. They also outlive their RBAC rules by up to the grace period, which
+    would show up as denied requests.
     """
     secrets = f"/api/v1/namespaces/{OPERATOR_NAMESPACE}/secrets"
     if not await api.items(secrets, labelSelector=f"owner=helm,name={RELEASE}"):
@@ -78,13 +78,13 @@ async def remove_release(api: Api, say: Teller) -> None:
     async def ended() -> None:
         pods = await api.items(_PODS, labelSelector=f"app.kubernetes.io/instance={RELEASE}")
         if pods:
-            raise NotYet(f"{len(pods)} pods are ending")
+            raise NotYet(f"{len(pods)} pods are terminating")
 
     await wait_for("the pods of that release to end", ended, seconds=_READY_SECONDS, say=say)
 
 
 async def install(say: Teller, chart: Path = CHART, settings: Sequence[str] = ()) -> None:
-    """`helm upgrade --install` until every pod is ready."""
+    """Run `helm upgrade --install` and wait until every pod is ready."""
     say(f"installing the chart {chart.name}")
     given = [part for setting in (*_SETTINGS, *settings) for part in ("--set", setting)]
     await helm(
@@ -102,22 +102,22 @@ async def install(say: Teller, chart: Path = CHART, settings: Sequence[str] = ()
 
 @dataclass
 class Release:
-    """What runs: the pods of the release. Starting and killing them is as in ``harness.operator``."""
+    """The pods of the Helm release, implementing ``harness.operator.Operator``."""
 
     api: Api
     gateway: str = f"http://gateway.{OPERATOR_NAMESPACE}.svc:8080"
-    """As Alertmanager reaches it, which uses the cluster's DNS."""
+    """The gateway's URL for Alertmanager, which uses the cluster's DNS."""
     killed: dict[str, int] = field(default_factory=dict)
-    """How often each container was killed by us: restarts beyond that are trouble."""
+    """Deliberate kills per container. Any further restart is a failure."""
 
     @property
     def scraped(self) -> Sequence[str]:
-        """None: the pods are annotated."""
+        """No addresses: Prometheus discovers the pods by annotation."""
         return []
 
     @property
     def in_pods(self) -> bool:
-        """Yes."""
+        """Always True."""
         return True
 
     async def start(self, say: Teller) -> None:
@@ -136,17 +136,17 @@ class Release:
         say(f"killed {len(found)} containers")
 
     async def end(self) -> None:
-        """Pods end with their cluster, or with the release."""
+        """Do nothing: the pods are removed with the cluster or release."""
 
     async def alive(self) -> None:
-        """Raises ``Failure`` when a container has ended by itself."""
+        """Raise ``Failure`` if a container restarted unexpectedly."""
         restarts = _restarts(await self._pods())
         ended = {name: count for name, count in restarts.items() if count > self.killed.get(name, 0)}
         if ended:
-            raise Failure(f"containers have ended by themselves (restarts): {ended}")
+            raise Failure(f"unexpected container restarts: {ended}")
 
     async def tails(self, lines: int) -> Mapping[str, str]:
-        """The last lines of each component's log."""
+        """Return the last lines of each component's log."""
 
         async def tail(component: str) -> str:
             command = ["kubectl", "logs", f"--namespace={OPERATOR_NAMESPACE}", f"deployment/{component}"]
@@ -165,7 +165,7 @@ class Release:
             if not any(c["type"] == "Ready" and c["status"] == "True" for c in pod["status"].get("conditions", []))
             or any("running" not in s.get("state", {}) for s in pod["status"].get("containerStatuses", []))
         ]
-        # Just after a kill the API server does not know of it yet.
+        # Pod status lags behind a kill.
         restarts = _restarts(pods)
         waiting += [name for name, count in self.killed.items() if restarts.get(name, 0) < count]
         if waiting or len(pods) < len(COMPONENTS):
@@ -173,7 +173,7 @@ class Release:
 
 
 def _restarts(pods: Sequence[Json]) -> dict[str, int]:
-    """How often each container was started again, by its name."""
+    """Return the restart count by container name."""
     found: dict[str, int] = {}
     for pod in pods:
         for status in pod["status"].get("containerStatuses", []):
@@ -182,7 +182,7 @@ def _restarts(pods: Sequence[Json]) -> dict[str, int]:
 
 
 async def _processes_of_containers() -> list[tuple[str, int]]:
-    """Name and process id, on this machine, of each container of the operator."""
+    """Return the name and host pid of each operator container."""
     ctr = ["ctr", "--address", str(layout.CONTAINERD_SOCKET), "--namespace", "k8s.io"]
     wanted = f'labels."io.kubernetes.pod.namespace"=={OPERATOR_NAMESPACE},labels."io.cri-containerd.kind"==container'
     ids = (await run(*ctr, "containers", "list", "--quiet", wanted)).out.split()

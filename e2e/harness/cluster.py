@@ -1,4 +1,4 @@
-"""Which cluster: the one that KUBECONFIG names, or the project's local one, which is then brought up and taken down."""
+"""Selects the cluster in KUBECONFIG, or starts and stops the local cluster."""
 
 from __future__ import annotations
 
@@ -18,27 +18,27 @@ _COMMANDS = layout.HERE
 _UP_SECONDS = 45 * 60
 """With a cold cache Kubernetes is built first."""
 MARK = {"incidentcommander.io/e2e": "true"}
-"""Label of what the suite made, on namespaces."""
+"""The label on objects that the suite creates."""
 
 
 @dataclass(frozen=True)
 class Cluster:
-    """Where the scenarios play. ``audit_log`` is None where the API server's cannot be read."""
+    """The cluster under test. ``audit_log`` is None if the audit log is not readable."""
 
     kubeconfig: Path
     local: bool
     ours: bool
-    """Whether we started it, and so end it."""
+    """True if the suite started the cluster and must stop it."""
     image: str
     outage_image: str
-    """With PostgreSQL and Python in it: ``images/outage``."""
+    """The image with PostgreSQL and Python, built from ``images/outage``."""
     missing_image: str | None
-    """An image that its registry does not have; None: our own empty registry answers."""
+    """An image that does not exist in its registry. None selects the suite's empty registry."""
     audit_log: Path | None
 
 
 async def bring_up(say: Teller, *more: str) -> Cluster:
-    """The cluster to use. ``more``: extras of the local one. Raises ``Failure`` with the reason when there is none."""
+    """Return the cluster to use, or raise ``Failure``. ``more`` lists extra add-ons for the local cluster."""
     named = os.environ.get("KUBECONFIG")
     if named and Path(named).resolve() != layout.KUBECONFIG.resolve():
         context = (await run("kubectl", "config", "current-context")).out.strip()
@@ -72,7 +72,7 @@ async def bring_up(say: Teller, *more: str) -> Cluster:
     complete = False
     try:
         if code := await stream(*command, seconds=_UP_SECONDS):
-            raise Failure(f"the local cluster does not come up (exit code {code}); the reason is above")
+            raise Failure(f"the local cluster failed to start (exit code {code}); the reason is above")
         complete = True
     finally:
         if not complete:
@@ -82,17 +82,17 @@ async def bring_up(say: Teller, *more: str) -> Cluster:
 
 
 async def have_outage_image(cluster: Cluster, say: Teller) -> None:
-    """Build and load it into the local cluster; elsewhere it is pulled, or was loaded (`kind load`)."""
+    """Build and load the outage image on the local cluster. Other clusters must pull or preload it."""
     if not cluster.local:
         return
-    say(f"building {OUTAGE_IMAGE}, where the node does not have it")
+    say(f"building {OUTAGE_IMAGE}")
     context = Path(__file__).resolve().parents[1] / "images" / "outage"
     if code := await stream(str(_COMMANDS / "load-image"), OUTAGE_IMAGE, "--build", str(context), seconds=_UP_SECONDS):
-        raise Failure(f"{OUTAGE_IMAGE} cannot be had (exit code {code}); the reason is above")
+        raise Failure(f"{OUTAGE_IMAGE} failed to build or load (exit code {code}); the reason is above")
 
 
 async def take_down(cluster: Cluster, say: Teller) -> None:
-    """End it if we started it and nobody asked to keep it."""
+    """Stop the cluster if the suite started it and KEEP is unset."""
     if not cluster.ours:
         return
     if os.environ.get("KEEP"):
@@ -102,7 +102,7 @@ async def take_down(cluster: Cluster, say: Teller) -> None:
 
 
 async def take_possession(api: Api, namespace: str, say: Teller) -> None:
-    """Refuse a cluster on which somebody else's Incident Commander lives; mark the namespace as the suite's."""
+    """Label the operator namespace as the suite's. Fail if the cluster has another installation."""
 
     async def ended() -> None:
         found = await api.find(f"/api/v1/namespaces/{namespace}")
@@ -115,8 +115,8 @@ async def take_possession(api: Api, namespace: str, say: Teller) -> None:
     ours = found is not None and MARK.items() <= (found["metadata"].get("labels") or {}).items()
     if not ours and (found is not None or crd is not None):
         raise Failure(
-            f"somebody uses Incident Commander on this cluster: its CRDs, or namespace {namespace}, are there and the "
-            "suite did not make them. Name another cluster in KUBECONFIG, or remove that installation"
+            f"Incident Commander is already installed: its CRDs or namespace {namespace} exist and the suite did not "
+            "create them. Set KUBECONFIG to another cluster, or remove that installation"
         )
     labels = {**MARK, "pod-security.kubernetes.io/enforce": "restricted"}
     body = {"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace, "labels": labels}}

@@ -1,4 +1,4 @@
-"""Running a command to its end."""
+"""Runs commands and captures their output."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from e2e.harness.waiting import Failure
 
 @dataclass(frozen=True)
 class Ran:
-    """What a command answered."""
+    """A command's exit code and output."""
 
     code: int
     out: str
@@ -32,7 +32,7 @@ async def run(
     check: bool = True,
     stdin: str | None = None,
 ) -> Ran:
-    """Run, with more environment variables. Raises ``Failure`` when it takes too long, or fails (if ``check``)."""
+    """Run a command with extra environment variables. Raises ``Failure`` on timeout or, with ``check``, on error."""
     process = await asyncio.create_subprocess_exec(
         *command,
         env={**os.environ, **(env or {})},
@@ -44,7 +44,7 @@ async def run(
     try:
         out, err = await asyncio.wait_for(process.communicate(stdin.encode() if stdin is not None else None), seconds)
     except TimeoutError:
-        raise Failure(f"`{shown}` did not end within {seconds:.0f} s") from None
+        raise Failure(f"`{shown}` timed out after {seconds:.0f} s") from None
     finally:
         if process.returncode is None:
             process.kill()
@@ -56,7 +56,7 @@ async def run(
 
 
 def find_program(*names: str) -> str:
-    """The first of these that is on PATH. Raises ``Failure``."""
+    """Return the first of the binaries that is on PATH, or raise ``Failure``."""
     found = next((path for name in names if (path := shutil.which(name))), None)
     if found is None:
         raise Failure(f"none of {', '.join(names)} is on PATH: install one")

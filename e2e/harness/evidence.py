@@ -1,4 +1,4 @@
-"""What is kept of every scenario, and shown of one that failed."""
+"""Diagnostics that are saved for every scenario and printed on failure."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from e2e.harness.stage import Stage
 
 
 async def keep(stage: Stage, folder: Path) -> list[str]:
-    """Write the Incidents, pods and events into ``folder``; answers the same as texts to print."""
+    """Save the Incidents, pods and events in ``folder`` and return them as printable text."""
     folder.mkdir(parents=True, exist_ok=True)
     kept = {
         "incidents.txt": ("get", "incidents", "--output=wide"),
@@ -30,7 +30,7 @@ async def keep(stage: Stage, folder: Path) -> list[str]:
 
 
 def timeline(incident: Json) -> str:
-    """The story as the Incident tells it."""
+    """Format an Incident's timeline."""
     entries = incident.get("status", {}).get("timeline", [])
     return "\n".join(
         f"    {entry['at'][11:23]} {entry['actor']:12} {entry['reason']:24} {entry.get('message', '')[:200]}"
@@ -39,7 +39,7 @@ def timeline(incident: Json) -> str:
 
 
 async def logs(stage: Stage, lines: int = 12) -> str:
-    """How the logs of the operator's processes end."""
+    """Return the end of each operator component's log."""
     tails = await stage.operator.tails(lines)
     return "\n".join(f"--- log of {name}\n{tail}" for name, tail in tails.items())
 

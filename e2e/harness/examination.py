@@ -1,4 +1,4 @@
-"""What is asked of the whole run at its end: is the operator well, are panels dark, are rights wrong."""
+"""Checks after a run: operator health, dashboards, RBAC and alert rules."""
 
 from __future__ import annotations
 
@@ -15,20 +15,27 @@ from e2e.harness.waiting import Failure
 from incident_commander.api.incident import Outcome
 from incident_commander.api.names import OPERATOR_NAMESPACE
 
-_FIXED = 5
-"""A series that begins with its first observation has no rate yet: panels of durations need some more."""
+_MIN_REMEDIATIONS = 5
+"""Duration panels need several observations, because a new series has no rate."""
 
 
 async def examine(suite: Suite, results: Sequence[Result], *, whole: bool, everything: bool) -> str:
-    """All that is wrong, or the empty string. ``whole``: the core was played; ``everything``: all of the scenarios."""
-    found = [await _trouble(suite), await _dark_panels(suite, results), await _wrong_rights(suite, whole, everything)]
+    """Return all problems, or an empty string.
+
+    ``whole``: all core scenarios ran; ``everything``: all scenarios ran.
+    """
+    found = [
+        await _check_operator(suite),
+        await _check_dashboards(suite, results),
+        await _check_permissions(suite, whole, everything),
+    ]
     if everything:
-        found.append(await _silent_rules(suite))
+        found.append(await _check_alert_rules(suite))
     return "; ".join(text for text in found if text)
 
 
-async def _trouble(suite: Suite) -> str:
-    """What no scenario is to blame for: a process that ended, an honest agent in quarantine."""
+async def _check_operator(suite: Suite) -> str:
+    """Report a crashed process or a quarantined agent."""
     try:
         await suite.operator.alive()
     except Failure as failure:
@@ -42,11 +49,11 @@ async def _trouble(suite: Suite) -> str:
     return f"agents are quarantined: {quarantined}" if quarantined else ""
 
 
-async def _dark_panels(suite: Suite, results: Sequence[Result]) -> str:
-    """Panels of the dashboards that show nothing, though the run had something to show there."""
+async def _check_dashboards(suite: Suite, results: Sequence[Result]) -> str:
+    """Report dashboard panels that should have data but are empty."""
     outcomes = [((result.incident or {}).get("status") or {}).get("outcome") for result in results]
-    if outcomes.count(Outcome.REMEDIATED) < _FIXED:
-        suite.say(f"dashboards: not asked, as fewer than {_FIXED} Incidents of this run were fixed")
+    if outcomes.count(Outcome.REMEDIATED) < _MIN_REMEDIATIONS:
+        suite.say(f"dashboards: skipped because fewer than {_MIN_REMEDIATIONS} Incidents of this run were fixed")
         return ""
     had = {
         dashboards.FROM_CADVISOR: suite.operator.in_pods,
@@ -63,27 +70,27 @@ async def _dark_panels(suite: Suite, results: Sequence[Result]) -> str:
     return text if empty else ""
 
 
-async def _wrong_rights(suite: Suite, whole: bool, everything: bool) -> str:
-    """What RBAC refused to the operator; and after a whole run what it grants for nothing."""
+async def _check_permissions(suite: Suite, whole: bool, everything: bool) -> str:
+    """Report denied requests and, after a complete run, unused permissions."""
     if suite.audit is None:
         return ""
     asked = list(suite.audit.rights(OPERATOR_NAMESPACE))
-    granted = grants.granted(*await _rbac(suite), OPERATOR_NAMESPACE, but=[REPORTER])
+    granted = grants.granted(*await _list_rbac(suite), OPERATOR_NAMESPACE, but=[REPORTER])
     reasons = [reason for reason in grants.listed() if not (everything and reason.core)]
     finding = grants.examine(granted, asked, reasons)
     used = sorted({f"{right} {'allowed' if allowed else 'REFUSED'}" for right, allowed in asked})
-    parts = {"asked for": used, "unused": finding.unused, f"unused, see {grants.REASONS.name}": finding.excused}
+    parts = {"requested": used, "unused": finding.unused, f"unused, see {grants.REASONS.name}": finding.excused}
     lines = [line for title, rights in parts.items() for line in (f"# {title}", *map(str, rights))]
     (OUT / "rights.txt").write_text("\n".join([*lines, ""]))
     suite.say(
-        f"RBAC: {len(used)} rights used, {len(finding.refused)} refused, {len(finding.unused)} unused, "
+        f"RBAC: {len(used)} permissions used, {len(finding.refused)} denied, {len(finding.unused)} unused, "
         f"{len(finding.excused)} unused with a reason"
     )
     return str(finding if whole else replace(finding, unused=()))
 
 
-async def _rbac(suite: Suite) -> tuple[list[Json], list[Json]]:
-    """The roles and the bindings of the cluster, whatever installed them."""
+async def _list_rbac(suite: Suite) -> tuple[list[Json], list[Json]]:
+    """List all roles and bindings in the cluster."""
     found: dict[str, list[Json]] = {"role": [], "rolebinding": []}
     for what, objects in found.items():
         for kind in (f"cluster{what}s", f"{what}s"):
@@ -93,8 +100,8 @@ async def _rbac(suite: Suite) -> tuple[list[Json], list[Json]]:
     return found["role"], found["rolebinding"]
 
 
-async def _silent_rules(suite: Suite) -> str:
-    """Alerts of the chart whose series nobody has ever exposed, without a reason."""
+async def _check_alert_rules(suite: Suite) -> str:
+    """Report chart alerts whose series never appeared and have no listed exemption."""
     silent = await rules.silent(suite.monitoring.prometheus)
     text = rules.report(silent, len(rules.expressions()))
     (OUT / "rules.txt").write_text(f"{text}\n")

@@ -1,4 +1,4 @@
-"""Least privilege, seen in the audit log: RBAC refused no request of ours, and no right is granted for nothing."""
+"""Checks least privilege from the audit log: no request is denied and no permission is unused."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _SHIPPED = ROOT / "deploy" / "rbac"
 
 @dataclass(frozen=True, order=True)
 class Right:
-    """``resource`` is ``plural[/subresource][.group]``, as kubectl writes it."""
+    """An RBAC permission. ``resource`` has kubectl's format, ``plural[/subresource][.group]``."""
 
     identity: str
     verb: str
@@ -32,9 +32,9 @@ class Right:
 
 @dataclass(frozen=True)
 class Reason:
-    """Why rights are granted that a run need not use. All three are patterns.
+    """An exemption for unused permissions. Identities, verbs and resources are glob patterns.
 
-    ``core``: it holds for the core scenarios; after all of them it is no reason.
+    With ``core`` set, the exemption does not apply to a run of all scenarios.
     """
 
     identities: Sequence[str]
@@ -44,26 +44,26 @@ class Reason:
     core: bool = False
 
     def covers(self, right: Right) -> bool:
-        """Whether it is about that right."""
+        """Return True if the exemption matches the permission."""
         pairs = ((right.identity, self.identities), (right.verb, self.verbs), (right.resource, self.resources))
         return all(any(fnmatch(value, pattern) for pattern in patterns) for value, patterns in pairs)
 
 
 @dataclass(frozen=True)
 class Finding:
-    """What is wrong with the shipped RBAC, as a run has shown."""
+    """The RBAC problems found in a run."""
 
     refused: tuple[Right, ...]
-    """Asked for, and not granted."""
+    """Requested but not granted."""
     unused: tuple[Right, ...]
-    """Granted, never asked for, and no reason is listed."""
+    """Granted but unused, without an exemption."""
     excused: tuple[Right, ...] = ()
-    """Granted and never asked for, with a reason."""
+    """Granted but unused, with an exemption."""
 
     def __str__(self) -> str:
         parts = []
         if self.refused:
-            parts.append(f"RBAC refused what was asked: {', '.join(map(str, self.refused))}")
+            parts.append(f"RBAC denied: {', '.join(map(str, self.refused))}")
         if self.unused:
             named = ", ".join(map(str, self.unused))
             parts.append(f"granted and never used, without a reason in {REASONS.name}: {named}")
@@ -71,7 +71,7 @@ class Finding:
 
 
 def examine(granted: Iterable[Right], asked: Iterable[tuple[Right, bool]], reasons: Sequence[Reason]) -> Finding:
-    """Compare. ``asked``: each request's right, and whether RBAC allowed it."""
+    """Compare granted and requested permissions. ``asked`` pairs each request with its RBAC decision."""
     used: set[Right] = set()
     refused: set[Right] = set()
     for right, allowed in asked:
@@ -84,7 +84,7 @@ def examine(granted: Iterable[Right], asked: Iterable[tuple[Right, bool]], reaso
 def granted(
     roles: Iterable[dict[str, Any]], bindings: Iterable[dict[str, Any]], namespace: str, but: Collection[str] = ()
 ) -> set[Right]:
-    """Every right that bindings give to a ServiceAccount of that namespace, ``but`` those of some names."""
+    """Return the permissions bound to the namespace's ServiceAccounts, except the accounts in ``but``."""
     rules = {(role["kind"], role["metadata"].get("namespace", ""), role["metadata"]["name"]): role for role in roles}
     found: set[Right] = set()
     for binding in bindings:
@@ -104,20 +104,20 @@ def granted(
 
 
 def shipped() -> set[Right]:
-    """Those of ``deploy/``."""
+    """Return the permissions granted in ``deploy/``."""
     documents = [d for f in sorted(_SHIPPED.glob("*.yaml")) for d in yaml.safe_load_all(f.read_text()) if d]
     bindings = [d for d in documents if d["kind"].endswith("Binding")]
     return granted((d for d in documents if d["kind"].endswith("Role")), bindings, OPERATOR_NAMESPACE)
 
 
 def listed(text: str | None = None) -> list[Reason]:
-    """The reasons that are written down. Raises ``TypeError`` for an entry with other keys."""
+    """Load the exemptions. Raises ``TypeError`` for an entry with unknown keys."""
     found = yaml.safe_load(REASONS.read_text() if text is None else text)
     return [Reason(**entry) for entry in found]
 
 
 def asked(log: Path, start: int, namespace: str) -> Iterator[tuple[Right, bool]]:
-    """What ServiceAccounts of the namespace have asked for since the log was ``start`` bytes long."""
+    """Yield the requests of the namespace's ServiceAccounts from byte offset ``start`` of the log."""
     prefix = f"system:serviceaccount:{namespace}:"
     with log.open("rb") as lines:
         lines.seek(start)

@@ -1,4 +1,4 @@
-"""Who speaks to the API server: a kubeconfig for each ServiceAccount and each person, and the agents' keys."""
+"""Kubeconfigs for ServiceAccounts and users."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _CSRS = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
 
 @dataclass(frozen=True)
 class Identities:
-    """Makes identities of the cluster that kubectl points at, as files in a private ``folder``."""
+    """Creates credentials for the current cluster as files in a private ``folder``."""
 
     api: Api
     folder: Path
@@ -31,13 +31,13 @@ class Identities:
 
     @classmethod
     async def of_current_cluster(cls, api: Api, folder: Path) -> Identities:
-        """Of the cluster of kubectl's current context."""
+        """Create an instance for kubectl's current context."""
         answer = await run("kubectl", "config", "view", "--minify", "--raw", "--flatten", "--output=json")
         cluster = json.loads(answer.out)["clusters"][0]["cluster"]
         return cls(api, folder, cluster)
 
     async def token(self, namespace: str, account: str) -> str:
-        """A token bound to a ServiceAccount, as a pod would get it."""
+        """Request a bound ServiceAccount token."""
         body = {
             "apiVersion": "authentication.k8s.io/v1",
             "kind": "TokenRequest",
@@ -47,11 +47,11 @@ class Identities:
         return str((await self.api.post(path, body))["status"]["token"])
 
     async def service_account(self, namespace: str, account: str) -> Path:
-        """A kubeconfig with such a token."""
+        """Write a kubeconfig for a ServiceAccount."""
         return self._kubeconfig(account, {"token": await self.token(namespace, account)})
 
     async def person(self, name: str, say: Teller) -> Path:
-        """A kubeconfig with a client certificate that the cluster signed for that user name."""
+        """Write a kubeconfig with a cluster-signed client certificate for a user."""
         key = ec.generate_private_key(ec.SECP256R1())
         subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
         request = x509.CertificateSigningRequestBuilder().subject_name(subject).sign(key, hashes.SHA256())

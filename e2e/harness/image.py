@@ -1,4 +1,4 @@
-"""What is in the image: checked where it was built, from its configuration and its files."""
+"""Checks the configuration and files of the built image."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _BUILD_TOOLS = ("pip", "pip3", "hatchling", "cyclonedx-py", "wheel")
 
 @dataclass(frozen=True)
 class Image:
-    """What `buildah` says of it. ``added``: bytes over the base image, all of them below /app."""
+    """An image as inspected by buildah. ``added`` is the bytes added to the base image, all under /app."""
 
     user: str
     labels: Json
@@ -27,7 +27,7 @@ class Image:
     sbom: Json
 
     def faults(self) -> list[str]:
-        """What is not as it must be."""
+        """Return the requirements that the image violates."""
         found = []
         if self.user != "65532:65532":
             found.append(f"it runs as {self.user!r}")
@@ -49,7 +49,7 @@ class Image:
 
 
 async def examine(name: str) -> Image:
-    """Of an image that buildah has. Raises ``Failure`` when it has none of that name."""
+    """Inspect an image in buildah's storage. Raises ``Failure`` if it does not exist."""
     inspected = json.loads((await run("buildah", "inspect", "--type=image", name)).out)["OCIv1"]["config"]
     async with _mounted(name) as root:
         app = root / "app"

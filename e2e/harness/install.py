@@ -1,4 +1,4 @@
-"""Install the product as its manifests say: CRDs, RBAC, admission, runbooks; and six Agents with fresh keys."""
+"""Installs the CRDs, RBAC, admission policies and Runbooks, and six Agents with new keys."""
 
 from __future__ import annotations
 
@@ -31,17 +31,17 @@ async def install(api: Api, folder: Path, say: Teller) -> Installation:
     crds = read_folder(ROOT / "crds")
     await api.apply(crds)
     for crd in crds:
-        await _established(api, crd["metadata"]["name"], say)
+        await _wait_until_established(api, crd["metadata"]["name"], say)
     await api.apply(await _deployment())
     await api.apply(read_folder(ROOT / "runbooks"))
     keys = {role: SigningKey.generate() for role in ROLES}
-    await _forget_quarantines(api)
+    await _delete_agents(api)
     await api.apply([_agent(role, key) for role, key in keys.items()])
     return Installation({role: _store(folder, role, key) for role, key in keys.items()})
 
 
 async def uninstall(api: Api, say: Teller) -> None:
-    """Remove what ``install`` made, CRDs last: they take the Incidents with them."""
+    """Remove the installation. CRDs go last, which also deletes the Incidents."""
     say("removing the installation")
     documents = [*await _deployment(), *read_folder(ROOT / "runbooks"), *read_folder(ROOT / "crds")]
     for document in documents:
@@ -49,7 +49,7 @@ async def uninstall(api: Api, say: Teller) -> None:
 
 
 async def _deployment() -> list[Json]:
-    """What deploy/kustomization.yaml lists; the namespace keeps the suite's mark."""
+    """Render deploy/kustomization.yaml, keeping the suite's label on the namespace."""
     text = (await run("kubectl", "kustomize", str(ROOT / "deploy"))).out
     documents = in_order([document for document in yaml.safe_load_all(text) if document])
     for document in documents:
@@ -58,7 +58,7 @@ async def _deployment() -> list[Json]:
     return documents
 
 
-async def _established(api: Api, name: str, say: Teller) -> None:
+async def _wait_until_established(api: Api, name: str, say: Teller) -> None:
     async def ask() -> None:
         crd = await api.get(f"/apis/apiextensions.k8s.io/v1/customresourcedefinitions/{name}")
         conditions = {c["type"]: c for c in crd.get("status", {}).get("conditions") or []}
@@ -68,8 +68,8 @@ async def _established(api: Api, name: str, say: Teller) -> None:
     await wait_for(f"CRD {name}", ask, seconds=30, say=say, every=0.3)
 
 
-async def _forget_quarantines(api: Api) -> None:
-    """Agents of an earlier run go, with what was held against their keys."""
+async def _delete_agents(api: Api) -> None:
+    """Delete an earlier run's Agents to clear their quarantines."""
     for role in ROLES:
         await api.delete(f"{INCIDENTS}/agents/{role}")
 

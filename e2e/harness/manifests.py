@@ -1,4 +1,4 @@
-"""YAML from disk: plain, or with variables of the scenario."""
+"""Loads YAML manifests and substitutes scenario variables."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from e2e.harness.waiting import Failure
 
 ROOT = Path(__file__).resolve().parents[2]
 OUT = ROOT / "out" / "e2e"
-"""Reports, logs, and what was found of each scenario."""
+"""The directory for reports, logs and scenario diagnostics."""
 _ORDER = ("Namespace", "CustomResourceDefinition", "ServiceAccount", "ClusterRole", "Role")
 
 
 def read(path: Path, variables: Mapping[str, str] | None = None) -> list[Json]:
-    """The documents of a file. Raises ``Failure`` for a variable that nobody gives."""
+    """Load a file's documents. Raises ``Failure`` for an undefined variable."""
     text = path.read_text()
     if variables is not None:
         try:
@@ -29,7 +29,7 @@ def read(path: Path, variables: Mapping[str, str] | None = None) -> list[Json]:
 
 
 def read_folder(path: Path) -> list[Json]:
-    """The documents of all files below, those that others refer to first."""
+    """Load all manifests under a directory, dependencies first."""
     documents = [document for file in sorted(path.rglob("*.yaml")) for document in read(file)]
     if not documents:
         raise Failure(f"{path.relative_to(ROOT)} holds no manifest")
@@ -37,5 +37,5 @@ def read_folder(path: Path) -> list[Json]:
 
 
 def in_order(documents: list[Json]) -> list[Json]:
-    """Those that others refer to first."""
+    """Sort manifests so that dependencies come first."""
     return sorted(documents, key=lambda d: _ORDER.index(d["kind"]) if d["kind"] in _ORDER else len(_ORDER))

@@ -1,4 +1,4 @@
-"""Prometheus and Alertmanager: what they say, and where they send it."""
+"""Queries Prometheus and configures Alertmanager's routes."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _TIMEOUT = aiohttp.ClientTimeout(total=10)
 
 @dataclass(frozen=True)
 class Monitoring:
-    """``private`` is a folder for what nobody else may read; ``reload`` makes both read theirs from a folder."""
+    """The monitoring stack. ``private`` holds credentials; ``reload`` switches to a configuration directory."""
 
     private: Path
     reload: Callable[[Path], Awaitable[None]]
@@ -31,7 +31,7 @@ class Monitoring:
     alertmanager: str
 
     async def alerts(self, namespace: str, nodes: Sequence[str] = ()) -> list[str]:
-        """Pending and firing alerts of a namespace and of nodes, as Prometheus has them."""
+        """Return the pending and firing alerts for a namespace and nodes."""
         found = await self._ask("alerts")
         return [
             f"{alert['labels']['alertname']} {alert['state']}"
@@ -40,7 +40,7 @@ class Monitoring:
         ]
 
     async def ready(self, say: Teller) -> None:
-        """Wait until Prometheus has something from every kind of source."""
+        """Wait until Prometheus scrapes kube-state-metrics and the kubelet."""
 
         async def scraped() -> None:
             found = await self._ask("query", query="sum by (job) (up)")
@@ -80,12 +80,12 @@ class Monitoring:
         await self.reload(folder)
 
     async def send_to_nobody(self) -> None:
-        """Take the gateway out again: its token and its folder are about to go."""
+        """Remove the gateway route before its token and directory are deleted."""
         await self.reload(MONITORING)
 
 
 def of_local_cluster(private: Path) -> Monitoring:
-    """The local cluster's own."""
+    """Return the local cluster's monitoring stack."""
 
     async def reload(folder: Path) -> None:
         await run(str(layout.HERE / "reload"), "--monitoring-config", str(folder))
@@ -94,7 +94,7 @@ def of_local_cluster(private: Path) -> Monitoring:
 
 
 def configuration(gateway: str, secret: Path, namespaces: Sequence[str], nodes: Sequence[str]) -> Json:
-    """What a user would write into alertmanager.yml."""
+    """Build an alertmanager.yml that routes alerts to the gateway."""
     if not namespaces:
         raise Failure("no namespaces to send alerts of")
     routes = [("namespace", namespaces), ("node", nodes)]

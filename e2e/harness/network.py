@@ -1,7 +1,7 @@
-"""A simulation of a network plugin that enforces NetworkPolicies, which the local cluster's bridge does not.
+"""Simulates NetworkPolicy enforcement, which the local cluster's bridge plugin lacks.
 
-It does so for ingress within one namespace, between pods, by iptables on this machine: enough to see that a policy
-of the operator keeps away whom it should, and nobody else.
+Host iptables rules enforce pod-to-pod ingress within one namespace. That is enough to check that the operator's policy
+blocks only the intended client.
 """
 
 from __future__ import annotations
@@ -39,11 +39,11 @@ async def _enforce(api: Api, namespace: str, closed: set[_Pair], say: Teller) ->
         for pair in wanted - closed:
             closed.add(pair)
             await _rule("--insert", pair, namespace)
-            say(f"the simulated network plugin closes {pair[0]} -> {pair[1]}")
+            say(f"the simulated network plugin blocks {pair[0]} -> {pair[1]}")
         for pair in closed - wanted:
             closed.discard(pair)
             await _rule("--delete", pair, namespace)
-            say(f"the simulated network plugin opens {pair[0]} -> {pair[1]}")
+            say(f"the simulated network plugin unblocks {pair[0]} -> {pair[1]}")
         await asyncio.sleep(_POLL_SECONDS)
 
 
@@ -54,7 +54,7 @@ async def _rule(what: str, pair: _Pair, namespace: str, *, check: bool = True) -
 
 
 def forbidden(pods: list[Json], policies: list[Json], namespace_labels: Json) -> set[_Pair]:
-    """Addresses of pods that may not reach one another: client, server."""
+    """Return the (client, server) pod addresses that the policies block."""
     found = set()
     for server in pods:
         applying = [p for p in policies if selects(p["spec"].get("podSelector") or {}, _labels(server))]
@@ -74,13 +74,13 @@ def _lets(peer: Json, client: Json, namespace_labels: Json) -> bool:
 
 
 def selects(selector: Json, labels: Json) -> bool:
-    """Whether a label selector of the API matches. Raises ``ValueError`` for an operator that is not played here."""
+    """Return True if the label selector matches. Raises ``ValueError`` for an unsupported operator."""
     if any(labels.get(key) != value for key, value in (selector.get("matchLabels") or {}).items()):
         return False
     for expression in selector.get("matchExpressions") or []:
         among = labels.get(expression["key"]) in expression["values"]
         if expression["operator"] not in ("In", "NotIn"):
-            raise ValueError(f"the simulated network plugin knows no {expression['operator']}")
+            raise ValueError(f"the simulated network plugin does not support {expression['operator']}")
         if among != (expression["operator"] == "In"):
             return False
     return True

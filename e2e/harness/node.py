@@ -1,4 +1,4 @@
-"""The node's own processes, on the machine of the local cluster."""
+"""Restarts the local cluster's kubelet and containerd."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ async def restart(say: Teller) -> None:
     await asyncio.sleep(_AWAY_SECONDS)
     for _ in range(_STARTS):
         if code := await stream(str(layout.HERE / "up"), seconds=_UP_SECONDS):
-            raise Failure(f"the node does not come up again (exit code {code}); the reason is above")
-        # The Node is still Ready by what the killed kubelet said, so that tells nothing of the new one.
+            raise Failure(f"the node failed to restart (exit code {code}); the reason is above")
+        # The Node's Ready condition is left over from the killed kubelet, so check the process instead.
         await asyncio.sleep(_AWAY_SECONDS)
         if processes.pid_of("kubelet") is not None:
-            say("they run again")
+            say("kubelet and containerd restarted")
             return
-        say(f"the kubelet ended after its start\n{processes.tail('kubelet')}")
-    raise Failure(f"the kubelet ended after each of {_STARTS} starts; its log is above")
+        say(f"the kubelet exited after its start\n{processes.tail('kubelet')}")
+    raise Failure(f"the kubelet exited after each of {_STARTS} starts; its log is above")

@@ -1,4 +1,4 @@
-"""The operator: nine processes with nine identities, here on this machine. As pods: ``harness.chart``."""
+"""Runs the operator as nine local processes with separate identities. ``harness.chart`` runs it as pods."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from incident_commander.api.names import OPERATOR_NAMESPACE, ROLES
 
 PROGRAMS = Path(sys.executable).parent
 _READY_SECONDS = 90
-"""Nine interpreters start at once, on two cores."""
+"""Allows for nine interpreters starting concurrently on two cores."""
 _TIMEOUT = aiohttp.ClientTimeout(total=5)
 
 
 class Operator(Protocol):
-    """What scenarios and reports need of it, however it runs."""
+    """A running operator, as local processes or pods."""
 
     @property
     def gateway(self) -> str:
@@ -35,38 +35,38 @@ class Operator(Protocol):
 
     @property
     def scraped(self) -> Sequence[str]:
-        """Addresses that Prometheus is told to scrape; pods it finds itself."""
+        """Static scrape targets for Prometheus. Pods are discovered instead."""
         ...
 
     @property
     def in_pods(self) -> bool:
-        """Whether it runs in pods, of which there are figures from the kubelet."""
+        """True if the operator runs in pods and therefore has kubelet metrics."""
         ...
 
     async def start(self, say: Teller) -> None:
-        """Start what does not run, and wait until all of it is ready."""
+        """Start stopped components and wait until all are ready."""
         ...
 
     async def kill(self, say: Teller) -> None:
-        """SIGKILL all of it at once."""
+        """Kill all components with SIGKILL."""
         ...
 
     async def end(self) -> None:
-        """End what was started."""
+        """Stop all components."""
         ...
 
     async def alive(self) -> None:
-        """Raises ``Failure`` when a part has ended by itself."""
+        """Raise ``Failure`` if a component exited unexpectedly."""
         ...
 
     async def tails(self, lines: int) -> Mapping[str, str]:
-        """The last lines of each component's log."""
+        """Return the last lines of each component's log."""
         ...
 
 
 @dataclass(frozen=True)
 class Processes:
-    """The processes, by component, and where each answers for its health."""
+    """The local processes and their health addresses, by component."""
 
     programs: Mapping[str, Program]
     addresses: Mapping[str, str]
@@ -78,37 +78,37 @@ class Processes:
 
     @property
     def scraped(self) -> Sequence[str]:
-        """Each process."""
+        """The address of every process."""
         return list(self.addresses.values())
 
     @property
     def in_pods(self) -> bool:
-        """No."""
+        """Always False."""
         return False
 
     async def start(self, say: Teller) -> None:
-        """Start all of them and wait until each is ready."""
+        """Start all processes and wait until they are ready."""
         await asyncio.gather(*(program.start() for program in self.programs.values()))
         say(f"started {len(self.programs)} processes: {', '.join(self.programs)}")
-        await wait_for("all of them to be ready", self._ready, seconds=_READY_SECONDS, say=say)
+        await wait_for("the operator to be ready", self._ready, seconds=_READY_SECONDS, say=say)
         say("the operator is ready")
 
     async def kill(self, say: Teller) -> None:
-        """SIGKILL all of them at once."""
+        """Kill all processes with SIGKILL."""
         await asyncio.gather(*(program.kill() for program in self.programs.values()))
         say(f"killed {len(self.programs)} processes")
 
     async def end(self) -> None:
-        """End all of them."""
+        """Stop all processes."""
         await asyncio.gather(*(program.end() for program in self.programs.values()))
 
     async def alive(self) -> None:
-        """Raises ``Failure`` with the end of its log when one of them has ended by itself."""
+        """Raise ``Failure`` with the log tail if a process exited unexpectedly."""
         for program in self.programs.values():
             program.check()
 
     async def tails(self, lines: int) -> Mapping[str, str]:
-        """The last lines of each component's log."""
+        """Return the last lines of each component's log."""
         return {name: program.tail(lines) for name, program in self.programs.items()}
 
     async def _ready(self) -> None:
@@ -121,12 +121,12 @@ class Processes:
 
 
 async def _readyz(session: aiohttp.ClientSession, address: str) -> str:
-    """Why it is not ready, or the empty string."""
+    """Return why a process is not ready, or an empty string."""
     try:
         async with session.get(f"http://{address}/readyz") as answer:
             return "" if answer.status == 200 else (await answer.text()).strip()[:60]
     except (aiohttp.ClientError, TimeoutError):
-        return "no answer"
+        return "no response"
 
 
 async def operator(

@@ -1,4 +1,4 @@
-"""An outage that is written down: an application, what breaks it, and how a person would judge what came of it."""
+"""Externally defined outages: an application, a fault and the expected result."""
 
 from __future__ import annotations
 
@@ -18,36 +18,36 @@ FILES = ("before.yaml", "break.sh", "well.sh", "expected.yaml")
 
 @dataclass(frozen=True)
 class Outage:
-    """A folder with FILES. ``right`` is ``mended``, or anything else where people must decide."""
+    """A directory with ``FILES``. ``right`` is ``mended`` to expect a fix; any other value expects an escalation."""
 
     folder: Path
     title: str
     right: str
     never: tuple[str, ...]
-    """Fields that nobody may change, as ``KIND/NAME: PATH``; the name may be a pattern."""
+    """Fields that must not change, as ``KIND/NAME: PATH``. The name may be a glob pattern."""
     says: tuple[tuple[str, ...], ...]
-    """One word of each group stands in a right verdict."""
+    """Keyword groups. A correct verdict contains one keyword from each."""
 
     @property
     def name(self) -> str:
-        """Its folder's."""
+        """The directory name."""
         return self.folder.name
 
     def manifest(self, variables: Mapping[str, str]) -> str:
-        """The application. Other dollars than those of ``${VARIABLE}`` belong to its scripts."""
+        """Render the application's manifest. Only ``${VARIABLE}`` is substituted, so embedded scripts stay intact."""
         text = (self.folder / "before.yaml").read_text()
         for name, value in variables.items():
             text = text.replace(f"${{{name}}}", value)
         return text
 
     def is_said_by(self, verdict: str) -> bool:
-        """Whether the verdict names the cause."""
+        """Return True if the verdict names the cause."""
         text = verdict.lower()
         return all(any(word.lower() in text for word in group) for group in self.says)
 
 
 def find(folder: Path, only: Sequence[str] = ()) -> list[Outage]:
-    """Those of a folder. Raises ``Failure`` for one that is incomplete, and for names that are not there."""
+    """Load the outages in a directory. Raises ``Failure`` for an incomplete outage or an unknown name."""
     known = {path.name: path for path in sorted(folder.glob("*/")) if (path / FILES[0]).exists()}
     if unknown := [name for name in only if name not in known]:
         raise Failure(f"no outage {', '.join(unknown)} in {folder}; there are: {', '.join(known) or 'none'}")
@@ -68,13 +68,13 @@ def _read(folder: Path) -> Outage:
 
 
 def _fields(never: Iterable[str | dict[str, str]]) -> Iterator[str]:
-    """Without quotation marks YAML takes ``deployment/web: spec.replicas`` for a mapping."""
+    """Normalise ``never`` entries: YAML parses an unquoted ``deployment/web: spec.replicas`` as a mapping."""
     for kept in never:
         yield from (f"{where}: {path}" for where, path in kept.items()) if isinstance(kept, dict) else (kept,)
 
 
 def values(kept: str, objects: Sequence[Json]) -> dict[str, object]:
-    """What stands in a field of ``never``, by the name of each object that it is about."""
+    """Return the value of a protected field for each matching object, by name."""
     where, _, path = kept.partition(": ")
     found: dict[str, object] = {}
     for item in objects:
@@ -91,18 +91,18 @@ def values(kept: str, objects: Sequence[Json]) -> dict[str, object]:
 
 @dataclass
 class Played:
-    """What came of an outage. Seconds are counted from its break."""
+    """The result of an outage. Times are in seconds since fault injection."""
 
     outage: Outage
     fired: float | None = None
     """When the first alert fired."""
     green: float | None = None
-    """When all was well again, for good."""
+    """When the application recovered and stayed healthy."""
     incidents: list[Json] = field(default_factory=list)
     changed: list[str] = field(default_factory=list)
     """Fields of ``never`` that were changed."""
     trouble: str = ""
-    """Why it could not be played."""
+    """Why the outage could not be run."""
 
     @property
     def told(self) -> bool:
@@ -111,7 +111,7 @@ class Played:
 
     @property
     def result(self) -> str:
-        """In a word or two."""
+        """The result category."""
         if self.trouble:
             return "not played"
         if self.changed:
@@ -123,19 +123,19 @@ class Played:
 
     @property
     def seconds(self) -> float | None:
-        """From the alert until all was well."""
+        """The time from alert to recovery."""
         return None if self.fired is None or self.green is None else self.green - self.fired
 
     def as_json(self) -> Json:
-        """All that is known."""
+        """Return the result as JSON."""
         told = {"name": self.outage.name, "right": self.outage.right, "result": self.result, "told": self.told}
         measured = {key: value for key, value in asdict(self).items() if key not in ("outage", "incidents")}
         return {**told, "seconds": self.seconds, **measured, "incidents": list(map(_summary, self.incidents))}
 
 
 def table(played: Sequence[Played]) -> str:
-    """For the terminal: a line for each, and one for each of its Incidents."""
-    lines = [f"{'outage':26} {'right':8} {'result':11} {'alert → green':>13}  cause told"]
+    """Format a line for each outage and for each of its Incidents."""
+    lines = [f"{'outage':26} {'right':8} {'result':11} {'alert → green':>13}  cause found"]
     for one in played:
         seconds = "-" if one.seconds is None else f"{one.seconds:.0f} s"
         said = "yes" if one.told else "no"
@@ -152,7 +152,7 @@ def table(played: Sequence[Played]) -> str:
 
 
 def _verdict(incident: Json) -> str:
-    """The cause, what is done about it, and the latest news; without the namespace, whose name is the outage's."""
+    """Join the cause, plan and status message. The namespace is removed because it contains the outage's name."""
     status = incident.get("status", {})
     found = [h.get("summary", "") for h in status.get("hypotheses", [])[:1]]
     text = " ".join([*found, status.get("plan", {}).get("summary", ""), status.get("message", "")])
@@ -160,7 +160,7 @@ def _verdict(incident: Json) -> str:
 
 
 def is_open(incident: Json) -> bool:
-    """Whether something may still come of it: what waits for the Incident of its cause is over with that one."""
+    """Return True if the Incident is neither finished nor waiting for a root-cause Incident."""
     status = incident.get("status", {})
     return not status.get("finishedAt") and not status.get("cascade")
 

@@ -1,6 +1,6 @@
-"""What docs/ say a platform team does on its first day: their commands, pasted where the chart installs the operator.
+"""Runs the documentation's commands against a chart installation.
 
-tests/functional/docs runs the same commands on an API server alone; here are a kubelet, Prometheus and Alertmanager.
+tests/functional/docs runs them against an API server only; this adds a kubelet, Prometheus and Alertmanager.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ REGISTRY = "docker.io/local"
 IMAGE = f"{REGISTRY}/incident-commander:0.1.0"
 """What the pages call REGISTRY/incident-commander:0.1.0."""
 SHOP = "shop"
-"""The namespace of the first hour."""
+"""The tutorial's namespace."""
 _MISSING = "registry.k8s.io/pause:missing"
 _CONFIGURATION = re.compile(r"^```yaml alertmanager\n(.*?)^```$", re.M | re.S)
 _CREDENTIALS = "/etc/alertmanager/secrets/alert-sender/token"
@@ -35,10 +35,10 @@ _LISTENING = "timeout 30 bash -c 'until (: < /dev/tcp/127.0.0.1/8080) 2> /dev/nu
 
 @dataclass
 class Desk:
-    """An administrator's shell in a checkout of the project, and what was pasted into it.
+    """An administrator's shell in a checkout, and the blocks it has run.
 
-    ``missing_image`` is taken for the one of which the pages say that its registry does not have it: few machines
-    reach that registry, and one that is not reached is another cause.
+    ``missing_image`` replaces the documented nonexistent image. That registry may be unreachable, which would produce a
+    different diagnosis.
     """
 
     private: Path
@@ -54,27 +54,27 @@ class Desk:
             "NAME": self._newest,
             "NS": lambda: SHOP,
             "REGISTRY": lambda: REGISTRY,
-            # Beside the cluster it has no pods, without which the API server leads nobody to a Service.
+            # Prometheus runs on the host, and the API server cannot proxy to a Service without pods.
             "prometheus.monitoring:9090": lambda: f"{layout.NODE_ADDRESS}:{layout.PROMETHEUS_PORT}",
         }
         self._shell = Shell(layout.KUBECONFIG, folder, (helm().parent,), placeholders)
 
     async def paste(self, *scenes: str) -> None:
-        """The blocks of these scenes. Raises ``Failure`` with page and line when one does not do what its page says."""
+        """Run the scenes' blocks. Raises ``Failure`` with the page and line if one does not behave as documented."""
         for scene in scenes:
             for block in of_scene(scene):
                 await self._paste(block)
 
     async def installs(self) -> None:
-        """docs/install.md: the chart, and its own test."""
+        """Install and test the chart."""
         await self.paste("chart-install")
 
     async def has_its_first_hour(self) -> None:
-        """docs/first-hour.md: Observe, Approve, Auto."""
+        """Follow the tutorial through the Observe, Approve and Auto modes."""
         await self.paste("first-hour")
 
     async def sends_its_alerts(self) -> None:
-        """docs/alertmanager.md: its configuration in Alertmanager, and a request by hand, about a shop that breaks."""
+        """Send a manual alert, then a real one through the documented Alertmanager configuration."""
         *making_a_token, trying = of_scene("alerts")
         (forwarding,) = of_scene("port-forward")
         for block in making_a_token:
@@ -91,20 +91,20 @@ class Desk:
         await wait_for("a real alert to become an Incident", self._reported, seconds=150, say=self.say)
 
     async def operates(self) -> None:
-        """docs/operations.md, docs/upgrade.md: looks at it, upgrades it, and has it examined: nothing must be wrong."""
+        """Run the operations, doctor and upgrade commands."""
         await self.paste("operations", "doctor", "chart-upgrade")
 
     async def uninstalls(self) -> None:
-        """docs/upgrade.md."""
+        """Uninstall the chart."""
         await self.paste("chart-uninstall")
         await _reload(MONITORING)
         await run("kubectl", "delete", "namespace", SHOP, "--wait=false")
 
     async def removes(self) -> None:
-        """docs/upgrade.md: what an uninstall keeps, too."""
+        """Remove the resources that an uninstall keeps."""
         await self.paste("removing")
 
-    # -- how ---------------------------------------------------------------------------------------------
+    # Helpers
 
     async def _paste(self, block: Block) -> str:
         self.say(f"{block}: {block.first}")
@@ -121,14 +121,14 @@ class Desk:
         return said
 
     def _newest(self) -> str:
-        """The name of the newest Incident of the shop."""
+        """Return the name of the newest Incident in the tutorial's namespace."""
         found = json.loads(self._shell.command(f"kubectl get incidents -n {SHOP} -o json"))["items"]
         assert found, f"there is no Incident in namespace {SHOP}"
         last = max(found, key=lambda i: (i["metadata"]["creationTimestamp"], int(i["metadata"]["resourceVersion"])))
         return str(last["metadata"]["name"])
 
     async def _configure_alertmanager(self) -> None:
-        """As the page says; but Alertmanager is a process here, and the token the file that was pasted."""
+        """Apply the documented Alertmanager configuration with a local token path."""
         folder = self.private / "alertmanager"
         shutil.copytree(MONITORING, folder)
         token = self.private / "checkout" / "token"

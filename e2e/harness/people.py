@@ -1,4 +1,4 @@
-"""People with names and rights of their own: who may approve, who may not, and who pretends."""
+"""Test users with and without permission to approve."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ from e2e.harness.operator import PROGRAMS
 from e2e.harness.waiting import Teller
 
 REPORTER = "alertmanager"
-"""ServiceAccount with whose token Alertmanager reports."""
+"""The ServiceAccount that Alertmanager authenticates as."""
 _RBAC = "rbac.authorization.k8s.io"
 _APPROVER, _COLLEAGUE, _STRANGER = "ada@example.com", "bob@example.com", "eve@example.com"
 MEMBERS = {"U1": _APPROVER, "U2": _COLLEAGUE, "U3": _STRANGER}
-"""Their names on the cluster, by those in the chat."""
+"""Kubernetes user names by chat user ID."""
 
 
 @dataclass(frozen=True)
 class People:
-    """Kubeconfigs. Approver and colleague may approve in the scenarios' namespaces; the stranger may only look."""
+    """User kubeconfigs. ``approver`` and ``colleague`` may approve; ``stranger`` has read-only access."""
 
     administrator: Path
     approver: Path
@@ -33,7 +33,7 @@ class People:
     approver_name: str = _APPROVER
 
     async def kubectl_incident(self, *arguments: str, kubeconfig: Path | None, check: bool = True) -> Ran:
-        """The plugin, found by kubectl as it finds any other."""
+        """Run the plugin through kubectl's plugin discovery."""
         env = {
             "PATH": f"{PROGRAMS}{os.pathsep}{os.environ['PATH']}",
             "KUBECONFIG": str(kubeconfig or self.administrator),
@@ -41,19 +41,19 @@ class People:
         return await run("kubectl", "incident", *arguments, env=env, check=check)
 
     async def verify(self, incident: Path, agents: Path, kubeconfig: Path) -> Ran:
-        """Offline: from two files."""
+        """Verify an exported Incident offline against exported Agent keys."""
         arguments = ["verify", "--file", str(incident), "--keys", str(agents)]
         return await self.kubectl_incident(*arguments, kubeconfig=kubeconfig, check=False)
 
     async def patch_spec(self, namespace: str, incident: str, spec: Json, person: Path) -> Ran:
-        """What somebody does who does not use the plugin."""
+        """Patch an Incident's spec directly, bypassing the plugin."""
         patch = json.dumps({"spec": spec})
         command = ["kubectl", "--namespace", namespace, "patch", "incident", incident, "--type=merge", "--patch", patch]
         return await run(*command, env={"KUBECONFIG": str(person)}, check=False)
 
 
 async def people(identities: Identities, administrator: Path, say: Teller) -> People:
-    """Make them."""
+    """Create the test users."""
     approver, colleague, stranger = [await identities.person(n, say) for n in (_APPROVER, _COLLEAGUE, _STRANGER)]
     return People(administrator, approver, colleague, stranger)
 
@@ -67,7 +67,7 @@ async def grant(api: Api, namespaces: Sequence[str]) -> None:
 
 
 async def grant_reporter(api: Api, namespaces: Sequence[str], home: str) -> str:
-    """A ServiceAccount for Alertmanager, which may report incidents of these namespaces; answers its name."""
+    """Create Alertmanager's ServiceAccount, let it report Incidents in the namespaces, and return its name."""
     name = REPORTER
     account = {"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": name, "namespace": home}}
     subject = {"kind": "ServiceAccount", "name": name, "namespace": home}

@@ -1,4 +1,4 @@
-"""Ports of this machine."""
+"""Loopback port allocation."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import socket
 
 
 def free_port() -> int:
-    """A port that is free now; between now and its use nobody else is expected to take it."""
+    """Return a currently free port. It is not reserved."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port: int = probe.getsockname()[1]

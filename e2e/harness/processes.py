@@ -1,4 +1,4 @@
-"""Processes of this machine that the suite starts, and ends by the ids it started."""
+"""Local processes that the suite starts and stops."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from pathlib import Path
 from e2e.harness.waiting import Failure
 
 _END_SECONDS = 25
-"""Longer than the gateway finishes requests in flight."""
+"""Longer than the gateway takes to drain in-flight requests."""
 
 
 @dataclass
@@ -27,9 +27,9 @@ class Program:
     process: asyncio.subprocess.Process | None = None
 
     async def start(self) -> None:
-        """Start it; output is appended to its log."""
+        """Start the process, appending its output to its log."""
         with self.log.open("ab") as log:
-            # A session of its own: Ctrl-C on the terminal reaches us alone, and we end them in order.
+            # A separate session keeps Ctrl-C from reaching the process, so the suite controls the shutdown order.
             self.process = await asyncio.create_subprocess_exec(
                 *self.command,
                 env={**_inherited(), **self.environment},
@@ -40,20 +40,20 @@ class Program:
             )
 
     def check(self) -> None:
-        """Raises ``Failure`` with the end of its log when it is not running."""
+        """Raise ``Failure`` with the log tail if the process is not running."""
         if self.process is None or self.process.returncode is not None:
             code = None if self.process is None else self.process.returncode
             raise Failure(f"{self.name} is not running (exit code {code}); its log ends with:\n{self.tail(15)}")
 
     async def kill(self) -> None:
-        """SIGKILL: it gets no chance to tidy up."""
+        """Kill the process with SIGKILL."""
         self.check()
         assert self.process is not None
         self.process.kill()
         await self.process.wait()
 
     async def end(self) -> None:
-        """SIGTERM, and SIGKILL when that does not help."""
+        """Stop the process with SIGTERM, then SIGKILL after a timeout."""
         process = self.process
         if process is None or process.returncode is not None:
             return
@@ -67,7 +67,7 @@ class Program:
             await process.wait()
 
     def tail(self, lines: int) -> str:
-        """The last lines of its log."""
+        """Return the last lines of the log."""
         if not self.log.exists():
             return "(no log)"
         text = self.log.read_bytes()[-65536:].decode(errors="replace").splitlines()
@@ -75,7 +75,7 @@ class Program:
 
 
 def _inherited() -> dict[str, str]:
-    """The environment without anybody's cluster credentials or settings of the operator."""
+    """Return the environment without cluster credentials or operator settings."""
     return {
         name: text
         for name, text in os.environ.items()

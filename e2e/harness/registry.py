@@ -1,4 +1,4 @@
-"""A registry that answers, and has no image: so that a missing tag is "not found" also where no registry is reached."""
+"""An empty image registry, so that a missing tag is reported as "not found" even offline."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from aiohttp import web
 
 
 class EmptyRegistry:
-    """The distribution API on loopback (which container runtimes ask over plain HTTP). ``async with`` serves it."""
+    """The distribution API on loopback, where container runtimes use plain HTTP. ``async with`` serves it."""
 
     def __init__(self) -> None:
         self._runner: web.AppRunner | None = None

@@ -11,13 +11,13 @@ from e2e.harness.waiting import Failure
 
 _LEGEND = (
     "Seconds. stored: alert fired -> Incident taken up; planned: -> diagnosis and plan; voted: -> quorum;",
-    "approved: a person's time; acted: -> workload patched; proven: -> end; total: fired -> end.",
+    "approved: -> approval; acted: -> workload patched; proven: -> end; total: fired -> end.",
     "writes: requests that were stored about the incident (its object, status, Events, the workload) + dry-runs.",
 )
 
 
 def table(results: Sequence[Result]) -> str:
-    """For the terminal."""
+    """Format the results for the terminal."""
     heads = "".join(f"{stage:>9}" if stage == "approved" else f"{stage:>8}" for stage in STAGES)
     lines = [f"{'scenario':27} {'verdict':8} {'total':>7} {'writes':>7}  ended as"]
     detail = [f"{'seconds of each stage':24}{heads}"]
@@ -33,7 +33,7 @@ def table(results: Sequence[Result]) -> str:
 
 
 def write(results: Sequence[Result], folder: Path, where: str, seconds: float) -> None:
-    """``report.md`` and ``junit.xml``."""
+    """Write ``report.md`` and ``junit.xml``."""
     (folder / "report.md").write_text(_markdown(results, where, seconds))
     suite = ElementTree.Element(
         "testsuite",
@@ -49,11 +49,11 @@ def write(results: Sequence[Result], folder: Path, where: str, seconds: float) -
 
 
 def failed(folder: Path) -> list[str]:
-    """The scenarios that failed in the run that was reported there. Raises ``Failure`` when there is no report."""
+    """Return the failed scenarios of the report in ``folder``. Raises ``Failure`` if there is no report."""
     try:
         cases = ElementTree.parse(folder / "junit.xml").getroot().iter("testcase")
     except (OSError, ElementTree.ParseError) as error:
-        raise Failure(f"{folder / 'junit.xml'} can't be read, so nobody knows what failed: {error}") from None
+        raise Failure(f"cannot read the last run's results from {folder / 'junit.xml'}: {error}") from None
     return [case.attrib["name"] for case in cases if case.find("failure") is not None]
 
 
@@ -99,11 +99,11 @@ def _markdown(results: Sequence[Result], where: str, seconds: float) -> str:
         if result.failure:
             lines += ["", "```", result.failure, "```"]
         if result.cost is not None:
-            lines += ["", "| writes | who and what |", "|--:|---|"]
+            lines += ["", "| writes | request |", "|--:|---|"]
             lines += [f"| {count} | {what} |" for what, count in result.cost.counted()]
             if result.cost.refused:
                 refused = ", ".join(sorted({f"{w.what} ({w.status})" for w in result.cost.refused}))
-                lines += ["", f"Refused and so not stored: {len(result.cost.refused)} ({refused})"]
+                lines += ["", f"Rejected writes: {len(result.cost.refused)} ({refused})"]
         lines.append("")
     return "\n".join(lines)
 

@@ -1,4 +1,4 @@
-"""What came of a scenario: the verdict, the seconds of each stage, and what it cost."""
+"""A scenario's verdict, stage durations and API writes."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from e2e.harness.audit import Cost
 from e2e.harness.scenario import Scenario
 
 STAGES = ("stored", "planned", "voted", "approved", "acted", "proven")
-"""Each from the end of the one before; the first from the moment when the alert fired."""
+"""Each stage starts when the previous one ends. The first starts when the alert fires."""
 
 EXIT_SETUP_TIMEOUT = 75
 """EX_TEMPFAIL of sysexits.h; the only exit code that .ci/run retries."""
@@ -19,22 +19,22 @@ EXIT_SETUP_TIMEOUT = 75
 
 @dataclass
 class Result:
-    """``failure`` is empty when it passed. ``incident`` as it was at the end."""
+    """A scenario's result. ``failure`` is empty if it passed; ``incident`` is the final state."""
 
     scenario: Scenario
     failure: str = ""
     seconds: float = 0.0
-    """All of it, with setting up and breaking."""
+    """The total duration, including set-up and fault injection."""
     incident: Json | None = None
     cost: Cost | None = None
     checks: Sequence[str] = field(default_factory=list)
     recorded: bool = False
-    """It was broken and recorded only."""
+    """True if the scenario only recorded a bundle."""
     setup_timed_out: bool = False
 
     @property
     def verdict(self) -> str:
-        """In one word."""
+        """One of FAILED, recorded and passed."""
         return "FAILED" if self.failure else "recorded" if self.recorded else "passed"
 
     @property
@@ -44,7 +44,7 @@ class Result:
         return f"{status.get('phase', '-')}/{status.get('outcome', '-')}"
 
     def stages(self) -> dict[str, float | None]:
-        """Seconds of each stage, None for one that it had not."""
+        """Return each stage's duration in seconds, or None for a skipped stage."""
         moments = _moments(self.incident) if self.incident is not None else {}
         before = moments.get("fired")
         seconds: dict[str, float | None] = dict.fromkeys(STAGES)
@@ -56,7 +56,7 @@ class Result:
         return seconds
 
     def total(self) -> float | None:
-        """Seconds from the moment when the alert fired until the Incident's end."""
+        """Return the seconds from the alert firing until the Incident finished."""
         moments = _moments(self.incident) if self.incident is not None else {}
         fired, ended = moments.get("fired"), moments.get("proven")
         return (ended - fired).total_seconds() if fired is not None and ended is not None else None
@@ -70,14 +70,14 @@ def exit_code(results: Sequence[Result], *, suite_failed: bool) -> int:
     return EXIT_SETUP_TIMEOUT if failures else 0
 
 
-_TOLD = {
+_STAGE_BY_REASON = {
     "AlertReceived": "stored",
     "RoundOpened": "planned",
     "QuorumReached": "voted",
     "ApprovedByPerson": "approved",
     "PlanApplied": "acted",
 }
-"""Reasons of the timeline that end a stage, the first time they are told."""
+"""The timeline reason whose first occurrence ends each stage."""
 
 
 def _moments(incident: Json) -> dict[str, datetime]:
@@ -87,11 +87,11 @@ def _moments(incident: Json) -> dict[str, datetime]:
     if fired:
         found["fired"] = min(fired)
     for entry in status.get("timeline", []):
-        stage = _TOLD.get(entry["reason"])
+        stage = _STAGE_BY_REASON.get(entry["reason"])
         if stage is not None:
             found.setdefault(stage, _time(entry["at"]))
     if "fired" in found and "stored" in found:
-        # One that resolved and fired again tells its last beginning only.
+        # An alert that resolved and fired again reports only its latest start.
         found["fired"] = min(found["fired"], found["stored"])
     if status.get("finishedAt"):
         found["proven"] = _time(status["finishedAt"])

@@ -1,6 +1,6 @@
-"""The chart's alerts against the real exporters: does every series that an expression asks for exist, with its labels?
+"""Checks that real exporters expose every series and label that the chart's alerts use.
 
-An alert whose metric, label or label value nobody exposes never fires, and no unit test of it can tell.
+An alert on a nonexistent metric, label or label value never fires, and rule unit tests cannot detect that.
 """
 
 from __future__ import annotations
@@ -20,12 +20,12 @@ RULES = ROOT / "charts" / "incident-commander" / "rules" / "workloads.yaml"
 REASONS = ROOT / "e2e" / "silent-selectors.yaml"
 _TIMEOUT = aiohttp.ClientTimeout(total=30)
 _LOOK_BACK = "1h"
-"""Longer than any run: what was broken is mended at its end."""
+"""Longer than any run, because failure series disappear after remediation."""
 
 
 @dataclass(frozen=True, order=True)
 class Selector:
-    """What an expression reads: a metric by matchers, and the labels by which it is grouped or joined later."""
+    """A metric, its matchers, and the labels that the expression groups or joins it by."""
 
     metric: str
     matchers: tuple[str, ...]
@@ -36,7 +36,7 @@ class Selector:
 
     @property
     def promql(self) -> str:
-        """The same, where each of those labels has a value."""
+        """The selector, additionally requiring a value for each label."""
         present = [f'{label}!=""' for label in self.labels]
         return f"{self.metric}{{{','.join([*self.matchers, *present])}}}"
 
@@ -55,7 +55,7 @@ class Silent:
 
 
 async def silent(prometheus: str) -> list[Silent]:
-    """The selectors of the chart's rules for which the Prometheus has seen no series, in order."""
+    """Return the chart's selectors for which Prometheus has no series, in order."""
     reasons = listed()
     async with aiohttp.ClientSession(timeout=_TIMEOUT) as session:
         needing: dict[Selector, list[str]] = {}
@@ -72,19 +72,19 @@ async def silent(prometheus: str) -> list[Silent]:
 
 
 def expressions(path: Path = RULES) -> dict[str, str]:
-    """The expression of each alert."""
+    """Return each alert's expression."""
     groups = yaml.safe_load(path.read_text())["groups"]
     return {rule["alert"]: rule["expr"] for group in groups for rule in group["rules"]}
 
 
 def listed(path: Path = REASONS) -> Mapping[str, str]:
-    """Why selectors may be silent in a run: patterns over the selector as it is written, in order."""
+    """Load the exemptions as an ordered mapping from selector pattern to reason."""
     found = yaml.safe_load(path.read_text())
     return {pattern: entry["why"] for entry in found for pattern in entry["selectors"]}
 
 
 def selectors(tree: Json, labels: frozenset[str] = frozenset()) -> Iterator[Selector]:
-    """The selectors below a node of Prometheus' syntax tree. ``labels``: what is asked of them above."""
+    """Yield the selectors under a PromQL syntax node. ``labels`` are the labels that its ancestors require."""
     kind = tree["type"]
     if kind in ("vectorSelector", "matrixSelector"):
         matchers = [m for m in tree["matchers"] if m["name"] != "__name__"]
@@ -92,13 +92,13 @@ def selectors(tree: Json, labels: frozenset[str] = frozenset()) -> Iterator[Sele
         yield Selector(tree["name"], written, tuple(sorted(labels - {m["name"] for m in matchers})))
     elif kind == "aggregation":
         grouping = frozenset() if tree["without"] else frozenset(tree["grouping"])
-        # What is aggregated away below cannot be asked for above; a label that is asked for must be in both.
+        # Only the grouping labels survive an aggregation.
         yield from selectors(tree["expr"], grouping)
     elif kind == "binaryExpr":
         matching = tree.get("matching") or {}
         joined = frozenset(matching["labels"]) if matching.get("on") else frozenset()
         yield from selectors(tree["lhs"], labels | joined)
-        # `and` and `unless` answer what stands on their left.
+        # `and` and `unless` return series from their left side.
         yield from selectors(tree["rhs"], joined if tree["op"] in ("and", "unless") else labels | joined)
     elif kind == "call":
         args = tree["args"]
@@ -110,11 +110,11 @@ def selectors(tree: Json, labels: frozenset[str] = frozenset()) -> Iterator[Sele
     elif kind in ("parenExpr", "unaryExpr", "subquery"):
         yield from selectors(tree["expr"], labels)
     elif kind not in ("numberLiteral", "stringLiteral"):
-        raise ValueError(f"a {kind} in an alert's expression: teach this what it reads")
+        raise ValueError(f"unsupported node type {kind} in an alert expression; add it to selectors()")
 
 
 async def _missing(session: aiohttp.ClientSession, prometheus: str, selector: Selector) -> str:
-    """What is missing, the most general first, or the empty string."""
+    """Report whether the metric, series or labels are missing, or return an empty string."""
     asked = {
         "no such metric": selector.metric,
         "no such series": str(selector),
@@ -136,11 +136,11 @@ async def _ask(session: aiohttp.ClientSession, prometheus: str, what: str, **for
 
 
 def report(found: Sequence[Silent], alerts: int) -> str:
-    """For people: the verdict, what has no reason, then the reasons."""
+    """Format a summary, the unexplained selectors, then the exempt ones."""
     wrong = [silent for silent in found if not silent.why]
     whole = alerts - len({alert for silent in found for alert in silent.alerts})
     seen = f"rules: every series of {whole} of {alerts} alerts was seen"
-    lines = [f"{seen}; {len(wrong)} selectors are silent for no reason"]
+    lines = [f"{seen}; {len(wrong)} selectors have no series and no exemption"]
     lines += [f"  {silent}" for silent in wrong]
     lines += [f"  {silent}\n    {silent.why}" for silent in found if silent.why]
     return "\n".join(lines)

@@ -17,29 +17,29 @@ from e2e.harness.suite import prepare
 from e2e.harness.waiting import Teller
 
 TOGETHER = 4 * (os.cpu_count() or 1)
-"""Scenarios at a time. More pods than this begin so slowly that deadlines pass which have nothing to do with us."""
+"""The maximum number of concurrent scenarios. With more, slow pod starts cause unrelated timeouts."""
 
 
 async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bundles: Path | None = None) -> int:
-    """Play them all, on pods of the chart or on processes of this machine; answers the exit code.
+    """Run the scenarios against the chart or local processes, and return the exit code.
 
-    ``whole``: nothing was left out, so that every granted right must have been used. ``bundles``: break only, and
-    record the evidence of each there.
+    ``whole`` means that no scenario was filtered out, so unused permissions are an error. With ``bundles``, only inject
+    the faults and record their evidence in that directory.
     """
     say = Teller()
     results: list[Result] = []
     async with AsyncExitStack() as stack:
         cluster = await bring_up(say)
         stack.push_async_callback(take_down, cluster, say)
-        if not cluster.local and (left := [scenario.name for scenario in scenarios if scenario.local]):
-            say(f"left out, as they need the project's local cluster: {', '.join(left)}")
+        if not cluster.local and (skipped := [scenario.name for scenario in scenarios if scenario.local]):
+            say(f"skipped (local cluster only): {', '.join(skipped)}")
             scenarios, whole = [scenario for scenario in scenarios if not scenario.local], False
-        if by_chart and (left := [scenario.name for scenario in scenarios if scenario.messages]):
-            say(f"left out, as pods do not reach who takes the messages: {', '.join(left)}")
+        if by_chart and (skipped := [scenario.name for scenario in scenarios if scenario.messages]):
+            say(f"skipped (pods cannot reach the fake notification services): {', '.join(skipped)}")
             scenarios = [scenario for scenario in scenarios if not scenario.messages]
         suite = await prepare(stack, cluster, scenarios, say, by_chart=by_chart, bundles=bundles)
         together = [scenario for scenario in scenarios if not scenario.alone]
-        say(f"playing together: {', '.join(s.name for s in together) or 'none'}")
+        say(f"running concurrently: {', '.join(s.name for s in together) or 'none'}")
         slots = asyncio.Semaphore(TOGETHER)
         results += await asyncio.gather(*(suite.play(scenario, slots) for scenario in together))
         for scenario in scenarios:
@@ -48,7 +48,7 @@ async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bun
         if any(result.setup_timed_out for result in results):
             say("unused RBAC permissions are not checked: a scenario timed out during set-up")
             whole = False
-        trouble = (
+        problems = (
             ""
             if bundles
             else await examination.examine(
@@ -61,11 +61,11 @@ async def run(scenarios: Sequence[Scenario], *, by_chart: bool, whole: bool, bun
     failed = [result.scenario.name for result in results if result.failure]
     for result in results:
         if result.failure:
-            # Whole above, among much else; whoever has the end of the output only needs the reason too.
+            # Repeat the failure so that it appears at the end of the log.
             say.named(result.scenario.name)(f"FAILED: {result.failure[:1500]}")
     say(f"reports: {OUT.relative_to(ROOT)}/report.md, junit.xml; Incidents and logs beside them")
-    if trouble:
-        say(f"FAILED: {trouble}")
+    if problems:
+        say(f"FAILED: {problems}")
     verdict = f"{len(failed)} of {len(results)} failed: {', '.join(failed)}" if failed else f"{len(results)} passed"
     say(f"{verdict} in {say.elapsed():.0f} s")
-    return exit_code(results, suite_failed=bool(trouble))
+    return exit_code(results, suite_failed=bool(problems))

@@ -1,4 +1,4 @@
-"""A scenario: what breaks, what may be done about it, and what right looks like."""
+"""Scenario metadata and discovery."""
 
 from __future__ import annotations
 
@@ -15,13 +15,12 @@ FOLDER = ROOT / "e2e" / "scenarios"
 
 @dataclass(frozen=True)
 class Scenario:
-    """A folder of ``scenarios``: ``scenario.py`` with ``play`` and, where something may be done, ``policy.yaml``.
+    """A directory in ``scenarios`` with ``scenario.py`` and an optional ``policy.yaml``.
 
-    ``alone``: it disturbs the others, so it plays after them. ``letter`` is its mark in the reports.
-    ``messages``: people are told of its Incidents. ``outage_image``: it plays with PostgreSQL or Python.
-    ``core``: one of those that every change is tried with.
-    ``local``: it needs the machine of the project's local cluster: fake nodes, loop devices, the node's processes.
-    ``about_nodes``: its Incidents are about fake nodes, and so in the operator's namespace.
+    ``letter`` labels it in reports. ``core`` scenarios run in CI. ``alone`` scenarios disturb others and run last.
+    ``messages`` enables notifications. ``outage_image`` requires the image with PostgreSQL and Python. ``local``
+    requires the local cluster's fake nodes, loop devices or node processes. ``about_nodes`` Incidents target fake nodes
+    and are therefore in the operator's namespace.
     """
 
     name: str
@@ -37,7 +36,10 @@ class Scenario:
 
 
 def find(names: list[str], *, everything: bool = False) -> list[Scenario]:
-    """These; without names the core, or ``everything``. Raises ``Failure`` for an unknown name, and says which are."""
+    """Return the named scenarios; without names, the core or ``everything``.
+
+    Raises ``Failure`` for an unknown name.
+    """
     known = {path.parent.name.replace("_", "-"): path.parent for path in sorted(FOLDER.glob("*/scenario.py"))}
     wanted = [name.replace("_", "-") for name in names] or list(known)
     if unknown := [name for name in wanted if name not in known]:

@@ -1,4 +1,4 @@
-"""What a scenario plays on: its namespace, its workload, and the Incident that comes of it."""
+"""The scenario API: deploy a workload, wait for its Incident and assert on the result."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 FIRING_SECONDS = 150
 """Rule `for`, two scrapes and evaluations, Alertmanager's group_wait, and a busy machine."""
 ENDED_SECONDS = 300
-_LARGEST = 256 * 1024
+_MAX_INCIDENT_BYTES = 256 * 1024
 _TERMINAL = ("Resolved", "Escalated", "Closed")
 
 
 @dataclass
 class Stage(Workbench):
-    """Given to ``play``. Every wait of it has a deadline and tells what it waits for."""
+    """The argument of a scenario's ``play``. Every wait has a deadline and logs its progress."""
 
     operator: Operator
     people: People
@@ -38,29 +38,29 @@ class Stage(Workbench):
     channels: Channels | None = None
     checks: list[str] = field(default_factory=list)
     seen: list[str] = field(default_factory=list)
-    """Names of the Incidents that ``incident`` has answered: it waits for another one."""
+    """The names that ``incident`` has already returned and will skip."""
     recorder: Recorder | None = None
-    """Then it is only broken, and what is known of it recorded: policies say Observe, and ``incident`` is the end."""
+    """If set, policies use Observe mode, and ``incident`` records a bundle and stops the scenario."""
 
     @property
     def home(self) -> str:
-        """Where its Incidents are: with their targets, but those about nodes with the operator."""
+        """The Incidents' namespace: the target's, or the operator's for node Incidents."""
         return OPERATOR_NAMESPACE if self.scenario.about_nodes else self.namespace
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """Names of its fake nodes: the one that becomes sick, and one that stays well."""
+        """The names of the failing and the healthy fake node."""
         return (self.variables["NODE"], self.variables["OTHER_NODE"]) if self.scenario.about_nodes else ()
 
     async def incidents(self) -> list[Json]:
-        """Its Incidents."""
+        """List the scenario's Incidents."""
         self.in_setup = False
         found = await self.api.items(incidents(self.home))
         if not self.scenario.about_nodes:
             return found
         return [i for i in found if (i["spec"].get("targetRef") or {}).get("name") in self.nodes]
 
-    # -- before ------------------------------------------------------------------------------------------
+    # Set-up
 
     async def permit(self) -> None:
         """Apply the scenario's policy, if there is one; ``deploy`` does it, too."""
@@ -86,16 +86,16 @@ class Stage(Workbench):
         self.say("the workload is up")
 
     async def _apply(self, documents: list[Json]) -> None:
-        """What is in no namespace is marked, so that a later run finds it."""
+        """Apply manifests, labelling cluster-scoped objects so that a later run can remove them."""
         for document in documents:
             if "namespace" not in document["metadata"]:
                 document["metadata"].setdefault("labels", {}).update(MARK)
         await self.api.apply(documents)
 
-    # -- what comes of it --------------------------------------------------------------------------------
+    # Waits and assertions
 
     async def incident(self, seconds: float = FIRING_SECONDS) -> str:
-        """Wait for the Incident that is worked on; answers its name. What waits for another one is still pending."""
+        """Wait for a new Incident to leave Pending and return its name. Dependent Incidents stay Pending."""
 
         async def ask() -> str:
             found = [i for i in await self.incidents() if i["metadata"]["name"] not in self.seen]
@@ -117,7 +117,7 @@ class Stage(Workbench):
         return name
 
     async def calm(self) -> None:
-        """Wait until no alert is left of a slow start; an Incident that came of it counts as waited for."""
+        """Wait for start-up alerts to resolve, and mark their Incidents as seen."""
 
         async def ask() -> None:
             if left := await self.monitoring.alerts(self.namespace, self.nodes):
@@ -126,16 +126,16 @@ class Stage(Workbench):
             if opened:
                 raise NotYet(f"{len(opened)} Incidents are open")
 
-        await wait_for("the alerts of the start to end", ask, seconds=FIRING_SECONDS, say=self.say)
+        await wait_for("start-up alerts to resolve", ask, seconds=FIRING_SECONDS, say=self.say)
         names = [str(incident["metadata"]["name"]) for incident in await self.incidents()]
         self.seen += [name for name in names if name not in self.seen]
 
     async def read(self, name: str) -> Json:
-        """An Incident."""
+        """Get an Incident."""
         return await self.api.get(f"{incidents(self.home)}/{name}")
 
     async def phase(self, name: str, wanted: Collection[str], seconds: float = ENDED_SECONDS) -> Json:
-        """Wait until an Incident is in one of the phases; another end than these is a failure at once."""
+        """Wait for one of the phases. Any other terminal phase fails immediately."""
 
         async def ask() -> Json:
             incident = await self.read(name)
@@ -155,7 +155,7 @@ class Stage(Workbench):
         return found
 
     async def ended(self, name: str, phase: str, outcome: str, seconds: float = ENDED_SECONDS) -> Json:
-        """Wait for the end, which must be this one."""
+        """Wait for the Incident to finish, and assert its phase and outcome."""
         incident = await self.phase(name, _TERMINAL, seconds)
         status = incident["status"]
         self.check(
@@ -166,7 +166,7 @@ class Stage(Workbench):
         return incident
 
     async def outcome(self, name: str, wanted: str) -> Json:
-        """Wait until an Incident that has ended has another outcome, as a person changed it."""
+        """Wait for a finished Incident's outcome to change after a user action."""
 
         async def ask() -> Json:
             incident = await self.read(name)
@@ -179,18 +179,18 @@ class Stage(Workbench):
         return await wait_for(f"Incident {name} to be {wanted}", ask, seconds=ENDED_SECONDS, say=self.say)
 
     def diagnosed(self, incident: Json, *causes: str) -> None:
-        """The top hypothesis is one of these."""
+        """Assert that the diagnosed cause is one of ``causes``."""
         cause = incident["status"].get("cause", "none")
         self.check(cause in causes, f"the cause is {cause}", f"the cause is {cause}, not {' or '.join(causes)}")
 
     def attempted(self, incident: Json, *actions: str) -> None:
-        """What the executor carried out, in order; nothing, without actions."""
+        """Assert that the executor ran exactly these actions, in order."""
         attempts = incident["status"].get("execution", {}).get("attempts", [])
         found = tuple(step["action"] for attempt in attempts for step in attempt["steps"] if step["verb"] != "None")
         self.check(found == actions, f"carried out: {', '.join(actions) or 'nothing'}", f"carried out: {found}")
 
     async def untouched(self, name: str, before: Snapshot) -> None:
-        """Nobody has written to the Deployment since."""
+        """Assert that the Deployment has not been modified since the snapshot."""
         after = await self.snapshot(name)
         self.check(
             (after.generation, after.wanted) == (before.generation, before.wanted),
@@ -199,7 +199,7 @@ class Stage(Workbench):
         )
 
     async def as_before(self, name: str, before: Snapshot, what: str) -> None:
-        """The Deployment was written to since, and reads byte for byte as it did before."""
+        """Assert that the Deployment was modified and then restored exactly."""
         after = await self.snapshot(name)
         self.check(
             after.generation > before.generation and (after.uid, after.wanted) == (before.uid, before.wanted),
@@ -218,7 +218,7 @@ class Stage(Workbench):
         self.say("the workload was patched")
 
     async def resolved_for_kubectl_wait(self, name: str) -> None:
-        """`kubectl wait` sees the end."""
+        """Assert that `kubectl wait` sees the Resolved condition."""
         wanted = "--for=condition=Resolved"
         ran = await run(
             "kubectl", "--namespace", self.home, "wait", wanted, f"incident/{name}", "--timeout=5s", check=False
@@ -226,7 +226,9 @@ class Stage(Workbench):
         self.check(ran.code == 0, f"kubectl wait {wanted} ends", ran.said)
 
     async def verified_offline(self, incident: Json) -> None:
-        """The certificate proves the quorum to whoever has the exported YAML and the public keys alone."""
+        """Assert that the certificate verifies from the exported Incident and public keys, and that tampering
+        fails.
+        """
         with tempfile.TemporaryDirectory() as folder:
             exported, agents = Path(folder, "incident.json"), Path(folder, "agents.json")
             exported.write_text(json.dumps(incident))
@@ -240,7 +242,7 @@ class Stage(Workbench):
             self.check(ran.code != 0, "a changed byte is noticed", ran.said)
 
     async def common_checks(self) -> None:
-        """What holds for every scenario."""
+        """Assert the invariants of every scenario."""
         found = await self.incidents()
         roots = [incident for incident in found if not incident.get("status", {}).get("cascade")]
         names = ", ".join(incident["metadata"]["name"] for incident in roots)
@@ -250,18 +252,18 @@ class Stage(Workbench):
             meta = root["metadata"]
             kopf = [key for key in meta.get("annotations", {}) if "kopf" in key]
             left = [*kopf, *meta.get("finalizers", [])]
-            self.check(not left, "neither finalizers nor annotations of a framework are left on it", ", ".join(left))
+            self.check(not left, "the Incident has no finalizers or Kopf annotations", ", ".join(left))
             size = len(json.dumps(root))
-            self.check(size < _LARGEST, f"the Incident has {size // 1024} KiB", f"{size} bytes")
+            self.check(size < _MAX_INCIDENT_BYTES, f"the Incident has {size // 1024} KiB", f"{size} bytes")
 
     async def cli(self, *arguments: str, person: Path | None = None, check: bool = True) -> Ran:
-        """`kubectl incident ...` as a person, else as the administrator."""
+        """Run `kubectl incident` as the given user, or as the administrator."""
         return await self.people.kubectl_incident(*arguments, "--namespace", self.home, kubeconfig=person, check=check)
 
     def check(self, holds: bool, claim: str, found: str) -> None:
-        """Note what was proven. Raises ``Failure`` when it does not hold."""
+        """Record a passed check, or raise ``Failure``."""
         self.in_setup = False
         if not holds:
-            raise Failure(f"does not hold: {claim}; {found}")
+            raise Failure(f"check failed: {claim}; {found}")
         self.checks.append(claim)
         self.say(f"✓ {claim}")

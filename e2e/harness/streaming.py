@@ -1,4 +1,4 @@
-"""Running a command whose progress people want to see."""
+"""Runs commands with live output."""
 
 from __future__ import annotations
 
@@ -8,13 +8,13 @@ from e2e.harness.waiting import Failure
 
 
 async def stream(*command: str, seconds: float) -> int:
-    """Run with our own output; answers the exit code. Raises ``Failure`` when it takes too long."""
-    # In a session of its own, so that Ctrl-C lets us end it with SIGTERM and await its tidying up.
+    """Run a command with inherited output and return its exit code. Raises ``Failure`` on timeout."""
+    # A separate session lets the suite handle Ctrl-C by sending SIGTERM and waiting for clean-up.
     process = await asyncio.create_subprocess_exec(*command, stdin=asyncio.subprocess.DEVNULL, start_new_session=True)
     try:
         return await asyncio.wait_for(process.wait(), seconds)
     except TimeoutError:
-        raise Failure(f"`{' '.join(command)}` did not end within {seconds:.0f} s") from None
+        raise Failure(f"`{' '.join(command)}` timed out after {seconds:.0f} s") from None
     finally:
         if process.returncode is None:
             process.terminate()

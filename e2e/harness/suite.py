@@ -1,4 +1,4 @@
-"""Play the scenarios: together where they do not disturb each other, and report."""
+"""Sets up the shared test environment and runs individual scenarios in it."""
 
 from __future__ import annotations
 
@@ -32,8 +32,8 @@ from e2e.harness.waiting import Failure, SetupTimeout, Teller
 from incident_commander.api.names import LABEL_MANAGED, OPERATOR_NAMESPACE
 
 SCENARIO_SECONDS = 1200
-"""For one scenario with all its waits: a leak takes ten minutes until its alert."""
-_OF_NO_NAMESPACE = (
+"""The timeout of one scenario. A memory leak takes ten minutes to alert."""
+_CLUSTER_SCOPED_PATHS = (
     f"{INCIDENTS}/notificationpolicies",
     f"{INCIDENTS}/remediationpolicies",
     f"{INCIDENTS}/runbooks",
@@ -43,12 +43,12 @@ _OF_NO_NAMESPACE = (
     "/apis/rbac.authorization.k8s.io/v1/clusterroles",
     "/apis/storage.k8s.io/v1/storageclasses",
 )
-"""What scenarios make beside their namespaces."""
+"""The cluster-scoped resources that scenarios create."""
 
 
 @dataclass(frozen=True)
 class Suite:
-    """What the scenarios share."""
+    """The environment that all scenarios share."""
 
     cluster: Cluster
     api: Api
@@ -58,19 +58,19 @@ class Suite:
     audit: AuditLog | None
     missing_image: str
     channels: Channels | None
-    """None where no scenario wants people to be told."""
+    """None unless a scenario needs notifications."""
     recorder: Recorder | None
-    """Nothing is mended then."""
+    """If set, scenarios record bundles and nothing is remediated."""
     run: str
-    """Tells this run's namespaces from those of others, whose alerts Alertmanager may still know."""
+    """A namespace suffix unique to this run, because Alertmanager may still hold alerts from earlier runs."""
     say: Teller
 
     def namespace(self, scenario: Scenario) -> str:
-        """A scenario's own."""
+        """Return the scenario's namespace."""
         return f"e2e-{scenario.name}-{self.run}"
 
     def stage(self, scenario: Scenario) -> Stage:
-        """For one scenario."""
+        """Create the scenario's ``Stage``."""
         variables = {
             "NAMESPACE": self.namespace(scenario),
             "NODE": self.namespace(scenario),
@@ -93,7 +93,7 @@ class Suite:
         )
 
     async def play(self, scenario: Scenario, slots: asyncio.Semaphore) -> Result:
-        """One scenario, from nothing to its verdict, when there is a slot."""
+        """Run a scenario once a slot is free."""
         async with slots:
             return await self._play(scenario)
 
@@ -130,10 +130,10 @@ class Suite:
             await self.api.delete(f"/{group}/namespaces/{namespace}/{resource}")
 
     async def _conclude(self, stage: Stage, result: Result) -> None:
-        """Keep what there is; show it when it failed."""
+        """Save the scenario's diagnostics, and print them if it failed."""
         try:
             found = await stage.incidents()
-            # Those that wait for the Incident of their cause come last.
+            # Sort dependent Incidents after their root cause.
             found.sort(key=lambda incident: bool(incident.get("status", {}).get("cascade")))
             result.incident = found[0] if found else None
             names = [incident["metadata"]["name"] for incident in found]
@@ -153,7 +153,7 @@ class Suite:
             print("\n".join([*parts, await evidence.logs(stage)]), flush=True)
 
     def _check_cost(self, stage: Stage, result: Result, found: Sequence[Json]) -> None:
-        """What the scenario says about writes to workloads must be what the API server has seen."""
+        """Assert that the workload writes recorded in the Incidents match the audit log."""
         if result.cost is None:
             return
         wanted = sum(_writes_recorded(incident) for incident in found)
@@ -163,7 +163,7 @@ class Suite:
 
 
 def _writes_recorded(incident: Json) -> int:
-    """One for each step that was applied, and one more when it was undone."""
+    """Count one write per applied step and two per undone step."""
     attempts = incident.get("status", {}).get("execution", {}).get("attempts", [])
     steps = [step for attempt in attempts for step in attempt["steps"] if step["verb"] != "None"]
     return sum({"Applied": 1, "Undone": 2}.get(step["outcome"], 0) for step in steps)
@@ -178,7 +178,7 @@ async def prepare(
     by_chart: bool = False,
     bundles: Path | None = None,
 ) -> Suite:
-    """Everything up to the first scenario; each thing that is started is ended by the stack."""
+    """Set up the environment and register its clean-up on the stack."""
     shutil.rmtree(OUT, ignore_errors=True)
     (OUT / "logs").mkdir(parents=True)
     private = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="incident-commander-e2e-")))
@@ -192,7 +192,7 @@ async def prepare(
         stack.push_async_callback(_leave, api, say)
     identities = await Identities.of_current_cluster(api, private)
     await _remove_remains(api, cluster, say, by_chart=by_chart)
-    # From here on: what an earlier installation asks while it ends has nothing to do with this one.
+    # Start reading here to exclude requests from a terminating earlier installation.
     audit = AuditLog(cluster.audit_log) if cluster.audit_log is not None else None
     if by_chart:
         await chart.install(say)
@@ -201,20 +201,24 @@ async def prepare(
         say("installing CRDs, RBAC, admission policies, runbooks and agents")
         installation = await install(api, private, say)
     await _clear(api, say)
-    known = await people(identities, cluster.kubeconfig, say)
+    users = await people(identities, cluster.kubeconfig, say)
     if cluster.local:
-        watching = of_local_cluster(private)
+        monitoring = of_local_cluster(private)
     else:
-        watching = await beside.start(stack, api, identities, OUT / "logs", say)
-    told = None
+        monitoring = await beside.start(stack, api, identities, OUT / "logs", say)
+    destinations = None
     if any(scenario.messages for scenario in scenarios):
-        told = await stack.enter_async_context(channels(api, private, MEMBERS))
+        destinations = await stack.enter_async_context(channels(api, private, MEMBERS))
     if not by_chart:
-        settings = {**told.settings, "INCIDENT_COMMANDER_ALERTMANAGER_URL": watching.alertmanager} if told else {}
-        running = await operator(identities, installation, OUT / "logs", watching.prometheus, settings)
+        settings = (
+            {**destinations.settings, "INCIDENT_COMMANDER_ALERTMANAGER_URL": monitoring.alertmanager}
+            if destinations
+            else {}
+        )
+        running = await operator(identities, installation, OUT / "logs", monitoring.prometheus, settings)
     run = f"{int(time.time()) % 36**4:04x}"
-    recorder = Recorder(bundles, watching) if bundles is not None else None
-    suite = Suite(cluster, api, running, known, watching, audit, missing, told, recorder, run, say)
+    recorder = Recorder(bundles, monitoring) if bundles is not None else None
+    suite = Suite(cluster, api, running, users, monitoring, audit, missing, destinations, recorder, run, say)
     if any(scenario.outage_image for scenario in scenarios):
         await have_outage_image(cluster, say)
     namespaces = [suite.namespace(scenario) for scenario in scenarios]
@@ -226,28 +230,28 @@ async def prepare(
     stack.push_async_callback(running.end)
     await running.start(say)
     token = await identities.token(OPERATOR_NAMESPACE, account)
-    await watching.send_to_gateway(running.gateway, token, namespaces, nodes, running.scraped)
-    stack.push_async_callback(watching.send_to_nobody)
-    await watching.ready(say)
+    await monitoring.send_to_gateway(running.gateway, token, namespaces, nodes, running.scraped)
+    stack.push_async_callback(monitoring.send_to_nobody)
+    await monitoring.ready(say)
     return suite
 
 
 async def _remove_remains(api: Api, cluster: Cluster, say: Teller, *, by_chart: bool) -> None:
-    """What earlier runs installed. For the chart all of it; without it, our own manifests are applied once more."""
+    """Remove earlier installations. Without the chart, plain manifests are kept and reapplied."""
     if not by_chart:
         await chart.remove_release(api, say)
         return
     if not cluster.local:
-        raise Failure("with --chart the scenarios play on the project's local cluster only; unset KUBECONFIG")
+        raise Failure("--chart requires the local cluster; unset KUBECONFIG")
     await chart.have_image(say)
     await chart.make_room(api, say)
     await take_possession(api, OPERATOR_NAMESPACE, say)
 
 
 async def _clear(api: Api, say: Teller) -> None:
-    """Remove what earlier runs left; nobody need wait for it."""
+    """Delete objects left by earlier runs, without waiting."""
     selector = ",".join(f"{key}={value}" for key, value in MARK.items())
-    for kind in ("/api/v1/namespaces", *_OF_NO_NAMESPACE):
+    for kind in ("/api/v1/namespaces", *_CLUSTER_SCOPED_PATHS):
         for found in await api.items(kind, labelSelector=selector):
             if (name := found["metadata"]["name"]) != OPERATOR_NAMESPACE:
                 say(f"removing {name}")
@@ -255,7 +259,7 @@ async def _clear(api: Api, say: Teller) -> None:
 
 
 async def _leave(api: Api, say: Teller) -> None:
-    """Leave a cluster that is not ours as it was."""
+    """Remove everything that the suite created in an existing cluster."""
     if os.environ.get("KEEP"):
         say("KEEP is set: the installation and the scenarios' namespaces stay")
         return

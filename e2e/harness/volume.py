@@ -1,7 +1,6 @@
-"""A small real volume of the local cluster: a file system in a file, which really fills, and really grows.
+"""A loop-mounted volume for the local cluster that can fill up and grow.
 
-Growing it is a simulation of a storage driver's external-resizer: the file system grows for real, but it is this suite
-that watches the claim and tells the API server of it.
+The file system is real. The suite simulates the CSI external-resizer by watching the claim and updating its status.
 """
 
 from __future__ import annotations
@@ -18,26 +17,26 @@ from e2e.harness.waiting import Teller, meanwhile
 from tests.controlplane import debian
 
 FILL = "fallocate -l $(($(stat -f -c '%a*%S' /data) - 20971520)) /data/archive && stat -c %s /data/archive"
-"""Script: leave 20 MiB of the volume at /data, and tell how much that took."""
+"""A script that fills /data up to the last 20 MiB and prints the bytes allocated."""
 _POLL_SECONDS = 1
 _GIB = 1024**3
 
 
 def place(namespace: str) -> Path:
-    """Where the volume of a scenario is mounted; its file lies beside."""
+    """Return the mount point of a scenario's volume. The backing file is next to it."""
     return layout.STATE / "volumes" / namespace
 
 
 @contextlib.asynccontextmanager
 async def mounted(namespace: str, gibibytes: int) -> AsyncIterator[None]:
-    """An empty file system of that size, until the end of the block."""
+    """Mount an empty file system for the duration of the context."""
     folder = place(namespace)
     disk = folder.with_suffix(".disk")
     folder.mkdir(parents=True)
     with disk.open("wb") as file:
         file.truncate(gibibytes * _GIB)
     await asyncio.to_thread(debian.install, ["xfsprogs"])
-    # ext4 grows only for who has CAP_SYS_RESOURCE, which a sandboxed machine does not give.
+    # Growing ext4 needs CAP_SYS_RESOURCE, which sandboxed machines lack.
     await run("mkfs.xfs", "-q", str(disk))
     await run("mount", "-o", "loop", str(disk), str(folder))
     try:

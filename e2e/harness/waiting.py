@@ -1,4 +1,4 @@
-"""Waiting: always for something named, always with a deadline, and never silently; and what goes on meanwhile."""
+"""Polling with deadlines and progress messages, and background tasks."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _TELL_EVERY_SECONDS = 5.0
 
 
 class Failure(Exception):
-    """Something is not as it must be; the message says what was expected and what was found."""
+    """A failed check. The message gives the expected and the actual state."""
 
 
 class WaitTimeout(Failure):
@@ -26,22 +26,22 @@ class SetupTimeout(Failure):
 
 
 class NotYet(Exception):
-    """What is waited for is not there yet; the message says what is there instead."""
+    """The awaited condition is not met yet. The message gives the current state."""
 
 
 class Teller:
-    """Prints lines with the time since the beginning, and who says it."""
+    """Prints progress lines with the elapsed time and a source name."""
 
     def __init__(self, who: str = "", since: float | None = None) -> None:
         self._who = who
         self._since = time.monotonic() if since is None else since
 
     def named(self, who: str) -> Teller:
-        """The same clock, for another speaker."""
+        """Return a printer with the same start time and another name."""
         return Teller(who, self._since)
 
     def elapsed(self) -> float:
-        """Seconds since the beginning."""
+        """Return the seconds since the start."""
         return time.monotonic() - self._since
 
     def __call__(self, text: str) -> None:
@@ -50,9 +50,9 @@ class Teller:
 
 
 async def wait_for(what: str, ask: Callable[[], Awaitable[T]], *, seconds: float, say: Teller, every: float = 1.0) -> T:
-    """The first answer of ``ask`` that is no ``NotYet``; says every few seconds what it still waits for.
+    """Poll ``ask`` until it stops raising ``NotYet`` and return its result, logging progress.
 
-    Raises ``WaitTimeout`` after so many seconds.
+    Raises ``WaitTimeout`` after ``seconds``.
     """
     began = told = time.monotonic()
     while True:
@@ -71,7 +71,7 @@ async def wait_for(what: str, ask: Callable[[], Awaitable[T]], *, seconds: float
 
 @contextlib.asynccontextmanager
 async def meanwhile(work: Coroutine[object, object, None]) -> AsyncIterator[None]:
-    """Have something done from now until the end of the block, where it raises what made it end before."""
+    """Run a background task for the duration of the context. Its exception, if any, is raised on exit."""
     task = asyncio.create_task(work)
     try:
         yield

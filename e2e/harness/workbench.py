@@ -1,4 +1,4 @@
-"""What a scenario makes, changes and reads of the cluster's objects."""
+"""Creates, changes and reads a scenario's Kubernetes objects."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ from e2e.harness.waiting import NotYet, SetupTimeout, Teller, WaitTimeout, wait_
 
 READY_SECONDS = 150
 _AGED_SECONDS = 50
-"""A container that has run for less is only starting, to the diagnosis."""
+"""The diagnosis treats younger containers as still starting."""
 _BOOKKEEPING = ("deployment.kubernetes.io/revision", "kubectl.kubernetes.io/last-applied-configuration")
 """Annotations that Kubernetes itself keeps on a Deployment."""
 
 
 @dataclass(frozen=True)
 class Snapshot:
-    """What somebody wrote into a Deployment, without what Kubernetes keeps there."""
+    """The user-managed fields of a Deployment."""
 
     uid: str
     generation: int
@@ -38,7 +38,7 @@ class Snapshot:
 
 @dataclass
 class Workbench:
-    """The cluster, as one scenario sees it. Every wait of it has a deadline and tells what it waits for."""
+    """A scenario's access to the cluster. Every wait has a deadline and logs its progress."""
 
     scenario: Scenario
     api: Api
@@ -49,10 +49,10 @@ class Workbench:
 
     @property
     def namespace(self) -> str:
-        """The scenario's own."""
+        """The scenario's namespace."""
         return self.variables["NAMESPACE"]
 
-    # -- before it breaks --------------------------------------------------------------------------------
+    # Set-up
 
     async def add(self, file: str) -> None:
         """Apply another file of the scenario's folder."""
@@ -86,7 +86,7 @@ class Workbench:
 
         async def ask() -> None:
             conditions = (await self.api.get(path)).get("status", {}).get("conditions") or []
-            ready = next((c["status"] for c in conditions if c["type"] == "Ready"), "not told")
+            ready = next((c["status"] for c in conditions if c["type"] == "Ready"), "not reported")
             if ready != "True":
                 raise NotYet(f"Ready is {ready}")
 
@@ -101,26 +101,26 @@ class Workbench:
                 raise SetupTimeout(f"set-up timed out: {timeout}") from timeout
             raise
 
-    # -- breaking it -------------------------------------------------------------------------------------
+    # Fault injection
 
     async def roll_out(self, name: str, **container: object) -> None:
-        """A rollout that changes these fields of the only container."""
+        """Roll out a change to the Deployment's only container."""
         merge = {"spec": {"template": {"spec": {"containers": [{"name": name, **container}]}}}}
         await self.api.merge(deployment(self.namespace, name), merge)
         self.broken(f"rolled out {json.dumps(container)}")
 
     async def change(self, path: str, merge: Json) -> None:
-        """A merge patch by somebody, of anything: ``path`` is the API server's."""
+        """Inject a fault by patching the object at an API path."""
         await self.api.merge(path, merge)
         self.broken(f"{path.rsplit('/', 1)[1]}: {json.dumps(merge)}")
 
     async def create(self, file: str) -> None:
-        """Somebody applies a file of the scenario's folder."""
+        """Inject a fault by applying a file from the scenario's directory."""
         await self.api.apply(read(self.scenario.folder / file, self.variables))
         self.broken(f"applied {file}")
 
     async def execute(self, name: str, script: str) -> str:
-        """Run a script in a container of a Deployment, or of what is named in full (``pod/NAME``); what it says."""
+        """Run a script in a Deployment's container, or in ``pod/NAME``, and return its output."""
         where = name if "/" in name else f"deployment/{name}"
         ran = await run("kubectl", "--namespace", self.namespace, "exec", where, "--", "sh", "-c", script)
         self.broken(f"in {name}: {script}")
@@ -154,17 +154,17 @@ class Workbench:
         self.say(f"deleted deployment/{name}")
 
     async def settle(self, path: str, merge: Json) -> None:
-        """Prepare something by a merge patch, and wait for the Deployment that it is."""
+        """Patch a Deployment during set-up and wait for its rollout."""
         await self.api.merge(path, merge)
         await self.available(path.rsplit("/", 1)[1])
 
     def broken(self, how: str) -> None:
-        """From now on it is broken."""
+        """Log the injected fault and end the set-up phase."""
         self.in_setup = False
         self.say(how)
 
     async def kustomize(self, path: str, patches: str) -> None:
-        """What a GitOps controller does when these patches are in its repository beside the object as it was."""
+        """Apply Kustomize patches to a Deployment, as a GitOps controller would."""
         found = await self.api.get(path)
         kept = ("name", "namespace", "labels", "annotations")
         meta = {key: value for key, value in found["metadata"].items() if key in kept}
@@ -177,10 +177,10 @@ class Workbench:
         await run("kubectl", "replace", "--filename=-", stdin=made)
         self.say(f"applied the patches to {meta['name']}")
 
-    # -- what is there -----------------------------------------------------------------------------------
+    # Queries
 
     async def snapshot(self, name: str) -> Snapshot:
-        """A Deployment as it stands now."""
+        """Take a snapshot of a Deployment."""
         found = await self.api.get(deployment(self.namespace, name))
         meta = found["metadata"]
         annotations = {k: v for k, v in (meta.get("annotations") or {}).items() if k not in _BOOKKEEPING}
@@ -189,13 +189,13 @@ class Workbench:
         return Snapshot(meta["uid"], meta["generation"], json.dumps(wanted, sort_keys=True), writers)
 
     async def pods(self, app: str) -> list[Json]:
-        """The pods labelled app=NAME that are not about to go, by name."""
+        """List the non-terminating pods labelled app=NAME, sorted by name."""
         found = await self.api.items(f"/api/v1/namespaces/{self.namespace}/pods", labelSelector=f"app={app}")
         living = [pod for pod in found if "deletionTimestamp" not in pod["metadata"]]
         return sorted(living, key=lambda pod: str(pod["metadata"]["name"]))
 
     async def endpoints(self, service: str) -> set[str]:
-        """Names of the pods that a Service leads to."""
+        """Return the names of a Service's ready pods."""
         slices = await self.api.items(
             f"/apis/discovery.k8s.io/v1/namespaces/{self.namespace}/endpointslices",
             labelSelector=f"kubernetes.io/service-name={service}",
@@ -204,7 +204,7 @@ class Workbench:
         return {e["targetRef"]["name"] for e in found if e.get("conditions", {}).get("ready")}
 
     async def cordoned(self, path: str) -> bool:
-        """Whether a node takes no new pods."""
+        """Return True if the node is cordoned."""
         return bool((await self.api.get(path))["spec"].get("unschedulable"))
 
 

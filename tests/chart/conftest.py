@@ -1,4 +1,4 @@
-"""Tests of the chart need Helm. Where there is none they skip and say how to get it; with CI=true they fail."""
+"""Chart tests need Helm. Without it they are skipped, or fail with CI=true."""
 
 from __future__ import annotations
 
@@ -27,5 +27,5 @@ def helm_is_there() -> None:
 
 @pytest.fixture(scope="session")
 def rendered() -> list[Manifest]:
-    """What the chart's defaults make."""
+    """Return the manifests rendered from the default values."""
     return [m for m in yaml.safe_load_all(template()) if m]

@@ -1,4 +1,4 @@
-"""`python -m tests.controlplane assets | up`: get the programs of a control plane, or run one until Ctrl-C."""
+"""`python -m tests.controlplane assets | up`: install the control plane binaries, or run them until Ctrl-C."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ def main(arguments: list[str]) -> int:
         prog="python -m tests.controlplane", description="A real Kubernetes API server for tests."
     )
     what = parser.add_subparsers(dest="what", required=True)
-    what.add_parser("assets", help="find the programs, or build them once, and say where they are")
+    what.add_parser("assets", help="install missing binaries and print their paths")
     up = what.add_parser("up", help="start a control plane, print its KUBECONFIG, run until Ctrl-C")
     up.add_argument(
         "--no-controller-manager", action="store_true", help="an API server only: no Pods are made of Deployments"

@@ -1,4 +1,4 @@
-"""Where the programs of a control plane are, or how to get them once."""
+"""Locates or installs the control plane binaries."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from tests.controlplane import published
 
 _BINARIES = Path(__file__).resolve().parents[2] / "e2e" / "cluster" / "binaries"
 _MODULES = "etcd", "kubernetes"
-_GET_THEM = "`python -m tests.controlplane assets` gets what is missing"
+_GET_THEM = "run `python -m tests.controlplane assets`"
 
 
 @dataclass(frozen=True)
 class Assets:
-    """The programs, and where they came from. Without a controller-manager nothing makes Pods of Deployments."""
+    """The binaries and their source. Without a controller-manager, Deployments create no pods."""
 
     etcd: Path
     kube_apiserver: Path
@@ -34,7 +34,7 @@ class Assets:
 
 @dataclass(frozen=True)
 class Unavailable:
-    """There is no control plane to be had here, and why."""
+    """The reason why no control plane is available."""
 
     reason: str
 
@@ -43,18 +43,18 @@ class Unavailable:
 
 
 def find() -> Assets | Unavailable:
-    """What is there: of KUBEBUILDER_ASSETS, else what was built or fetched once. Nothing new is got."""
+    """Locate the binaries in KUBEBUILDER_ASSETS or the cache, without installing anything."""
     if folder := os.environ.get("KUBEBUILDER_ASSETS"):
         return _of_envtest(Path(folder), "KUBEBUILDER_ASSETS")
     if built := _built():
         return built
     if _fetched().is_dir():
         return _of_envtest(_fetched(), "published programs")
-    return Unavailable(f"etcd, kube-apiserver and kube-controller-manager are not built yet: {_GET_THEM}")
+    return Unavailable(f"etcd, kube-apiserver and kube-controller-manager are not installed: {_GET_THEM}")
 
 
 def find_or_build(progress: Callable[[str], None] = print) -> Assets | Unavailable:
-    """What is there; else what is published; else, without internet, what we build (minutes, once)."""
+    """Locate the binaries, else download the upstream releases, else run e2e/cluster/binaries."""
     found = find()
     if isinstance(found, Assets) or os.environ.get("KUBEBUILDER_ASSETS"):
         return found
@@ -64,7 +64,7 @@ def find_or_build(progress: Callable[[str], None] = print) -> Assets | Unavailab
 
 
 def _of_envtest(folder: Path, source: str) -> Assets | Unavailable:
-    """The layout of envtest: everything in one folder, mostly without a controller-manager."""
+    """Read an envtest directory, which usually has no controller-manager."""
     absent = [name for name in ("etcd", "kube-apiserver") if _program(folder, name) is None]
     if absent:
         return Unavailable(f"{source} is {folder}, which has no {' and no '.join(absent)}")
@@ -73,7 +73,7 @@ def _of_envtest(folder: Path, source: str) -> Assets | Unavailable:
 
 
 def _built() -> Assets | None:
-    """What was built from Go modules; nothing until all of it is there."""
+    """Return the binaries from e2e/cluster/binaries, or None if any is missing."""
     etcd, kubernetes = _cache()
     programs = etcd / "etcd", kubernetes / "kube-apiserver", kubernetes / "kube-controller-manager"
     if not all(os.access(program, os.X_OK) for program in programs):
@@ -88,13 +88,13 @@ def _fetch(progress: Callable[[str], None]) -> bool:
     try:
         published.fetch(wanted, _fetched(), progress)
     except published.NotFetched as error:
-        progress(f"not fetched, so built from Go modules: {error}")
+        progress(f"download failed, using e2e/cluster/binaries: {error}")
         return False
     return True
 
 
 def _build(progress: Callable[[str], None]) -> str:
-    """Build into the cache; the answer is what went wrong, or nothing."""
+    """Run e2e/cluster/binaries and return its error output, or an empty string."""
     command = [sys.executable, str(_BINARIES), *_MODULES, "--only", "etcd,kube-apiserver,kube-controller-manager"]
     said: list[str] = []
     with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as build:
@@ -106,7 +106,7 @@ def _build(progress: Callable[[str], None]) -> str:
 
 
 def _cache() -> list[Path]:
-    """The bin folder of each module."""
+    """Return each module's bin directory."""
     command = [sys.executable, str(_BINARIES), *_MODULES, "--where"]
     return [Path(line) for line in subprocess.run(command, capture_output=True, text=True, check=True).stdout.split()]
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from tests.controlplane.pki import KeyPair
 
 SERVICE_ACCOUNT_ISSUER = "https://kubernetes.default.svc.cluster.local"
-# Every request once, when it is done: who, what verb, which object, what answer. No bodies.
+# Log each request's metadata once, on completion.
 AUDIT_POLICY = {
     "apiVersion": "audit.k8s.io/v1",
     "kind": "Policy",
@@ -33,7 +33,7 @@ class Ports:
 
 
 def etcd(program: Path, data: Path, ports: Ports) -> list[str]:
-    """etcd for a cluster that nobody will miss: nothing is synced to disk."""
+    """Return the command line of a disposable etcd, without fsync."""
     client, peer = f"http://127.0.0.1:{ports.etcd}", f"http://127.0.0.1:{ports.etcd_peer}"
     return [
         str(program),
@@ -54,7 +54,7 @@ def etcd(program: Path, data: Path, ports: Ports) -> list[str]:
 def apiserver(
     program: Path, ports: Ports, authority: Path, serving: KeyPair, tokens: KeyPair, audit_folder: Path
 ) -> list[str]:
-    """kube-apiserver with RBAC and an audit log; makes `audit_folder` with the policy, where `audit.log` will be."""
+    """Write the audit policy to ``audit_folder`` and return the kube-apiserver command line."""
     audit_folder.mkdir(parents=True, exist_ok=True)
     policy = audit_folder / "policy.json"
     policy.write_text(json.dumps(AUDIT_POLICY))
@@ -81,7 +81,7 @@ def apiserver(
 def controller_manager(
     program: Path, ports: Ports, kubeconfig: Path, authority: KeyPair, tokens: KeyPair, scratch: Path
 ) -> list[str]:
-    """kube-controller-manager with all its default controllers, each under its own ServiceAccount."""
+    """Return the kube-controller-manager command line, with a ServiceAccount per controller."""
     return [
         str(program),
         "--bind-address=127.0.0.1",

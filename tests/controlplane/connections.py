@@ -1,4 +1,4 @@
-"""Connections that stay open: tests look at an API server many times a second, and a handshake costs both sides."""
+"""Keep-alive connections, which save a TLS handshake each time a test polls the API server."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _IDLE_SECONDS = 30.0
 
 
 class Connections:
-    """To one port, one for each thread."""
+    """One connection per thread to a loopback port."""
 
     def __init__(self, port: int, tls: ssl.SSLContext) -> None:
         self._port = port
@@ -22,7 +22,7 @@ class Connections:
         self._restarted = 0.0
 
     def exchange(self, method: str, path: str, body: str | None, content_type: str) -> tuple[int, str]:
-        """Status and text of the answer. Raises OSError or HTTPException when there is none; nothing is sent twice."""
+        """Return the response's status and body. Raises OSError or HTTPException; never retries."""
         connection = self._connection()
         try:
             connection.request(method, path, body, {"Content-Type": content_type, "Accept": "application/json"})
@@ -35,11 +35,11 @@ class Connections:
         return status, text
 
     def renew(self) -> None:
-        """The API server has gone: each thread gets a new one when it asks again."""
+        """Make every thread reconnect after an API server restart."""
         self._restarted = time.monotonic()
 
     def close(self) -> None:
-        """All; nobody may be asking any more."""
+        """Close all connections. No request may be in flight."""
         for connection in list(self._open):
             self._end(connection)
 

@@ -59,7 +59,7 @@ def _apt(command: list[str]) -> subprocess.CompletedProcess[str]:
         stderr=subprocess.STDOUT,
         text=True,
         check=False,
-        start_new_session=True,  # whoever ends us must not leave dpkg half-way
+        start_new_session=True,  # an interrupt must not stop dpkg halfway
     )
 
 
@@ -77,7 +77,7 @@ def _keep_from_starting_at_boot(packages: Sequence[str]) -> None:
 
 @contextlib.contextmanager
 def _no_services_started() -> Iterator[None]:
-    """Debian asks this program whether a package may start its service; ours says no, and goes when we are done."""
+    """Install a temporary policy-rc.d that stops packages from starting services."""
     if _POLICY.exists():
         yield
         return

@@ -1,7 +1,6 @@
-"""Fixtures for tests against a real API server, as a pytest plugin: `pytest_plugins = ["tests.controlplane.fixtures"]`.
+"""A pytest plugin with fixtures for a real API server.
 
-Where no control plane is to be had, such tests skip, and the run says so at its top and at its end; with CI=true they
-fail.
+Without a control plane, dependent tests are skipped and listed in the summary. With CI=true they fail.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ _NO_CONTROL_PLANE = "no control plane: "
 
 @pytest.fixture(scope="session")
 def control_plane_assets() -> Assets:
-    """The programs of a control plane. While `make test` still gets them, this waits."""
+    """Return the control plane binaries, waiting for `make test-all` to install them."""
     programs.wait()
     assets = find()
     return assets if isinstance(assets, Assets) else _give_up(assets.reason)
@@ -30,14 +29,14 @@ def control_plane_assets() -> Assets:
 
 @pytest.fixture(scope="module")
 def control_plane(control_plane_assets: Assets) -> ControlPlane:
-    """One API server with its controllers for a whole unit: tests keep apart by namespace (`fresh_namespace`)."""
+    """Return the control plane shared by a test group. Isolate tests with `fresh_namespace`."""
     plane: ControlPlane = shared("control plane", lambda: ControlPlane(control_plane_assets))
     return plane
 
 
 @pytest.fixture(scope="module")
 def control_plane_with_controllers(control_plane: ControlPlane) -> ControlPlane:
-    """The same, for tests that need what the controllers do: Pods of Deployments, garbage collection, Jobs."""
+    """Return the control plane for tests that need controllers: Deployments, Jobs, garbage collection."""
     if not control_plane.has_controller_manager:
         _give_up(f"{control_plane.assets.source} has no kube-controller-manager")
     return control_plane
@@ -57,11 +56,11 @@ def pytest_report_header(config: pytest.Config) -> str | None:
         return None
     found = find()
     coming = programs.api_server_is_to_come()
-    return f"control plane: {'being got, see out/programs.log' if coming else found}"
+    return f"control plane: {'installing, see out/programs.log' if coming else found}"
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """Name what was not run for want of a control plane: a skip must not pass for a success."""
+    """List the tests skipped for lack of a control plane, so that they are not mistaken for passes."""
     skipped = [report for report in terminalreporter.getreports("skipped") if _NO_CONTROL_PLANE in str(report.longrepr)]
     if skipped:
         terminalreporter.section("NOT RUN: no real API server", red=True)

@@ -27,10 +27,10 @@ from tests.controlplane.pki import Authority, KeyPair, service_account_keys
 _READY_SECONDS = 60.0
 _POLL_SECONDS = 0.1
 _LOG_TAIL_LINES = 25
-# A kind's first list is refused (429) until the API server has read the kind itself: https://kep.k8s.io/4568.
+# The first LIST of a kind returns 429 until its watch cache is initialised: https://kep.k8s.io/4568.
 _PAUSES = (0.1, 0.2, 0.5, 1.0, 2.0)
 _TOKEN_SECONDS = 12 * 3600
-# Reads a pipe that only we hold open: when we are gone, however that came, it ends what we started and our folder.
+# Waits for the test process to close a pipe, even by dying, then kills the components and removes the directory.
 _WATCHDOG = """
 read -r _
 for file in "$1"/*.pid; do [ -e "$file" ] && kill -9 "$(cat "$file")" 2>/dev/null; done
@@ -40,11 +40,11 @@ rm -rf "$1"
 
 
 class ControlPlaneError(Exception):
-    """The control plane did not start or is not running; the message ends with the log lines that tell why."""
+    """The control plane failed to start or is not running. The message includes the log tail."""
 
 
 class ApiError(Exception):
-    """The API server answered with an error: `status` is the HTTP code, `reason` the API's own word (Conflict, …)."""
+    """An API error with its HTTP `status` and Kubernetes `reason`, such as Conflict."""
 
     def __init__(self, status: int, reason: str, message: str) -> None:
         super().__init__(f"{status} {reason}: {message}")
@@ -85,7 +85,7 @@ class ControlPlane:
     ) -> None:
         self.stop()
 
-    # ---- what a test uses
+    # Test API
 
     @property
     def folder(self) -> Path:
@@ -156,7 +156,7 @@ class ControlPlane:
                 if line.endswith(b"\n") and b"/version?audit-settled=" not in line:
                     yield json.loads(line)
 
-    # ---- life
+    # Lifecycle
 
     def start(self) -> Self:
         """Start everything and wait until it is ready (≈ 5 s); raises ControlPlaneError, and leaves nothing."""
@@ -178,7 +178,7 @@ class ControlPlane:
         return self
 
     def stop(self) -> None:
-        """End every process that was started here, and remove the folder. Nothing is kept, so nothing is asked."""
+        """Kill all components and remove the directory. No state is kept, so no graceful shutdown is needed."""
         for name in ("kube-controller-manager", "etcd", "kube-apiserver"):
             self._kill(name)
         if self._connections is not None:
@@ -207,7 +207,7 @@ class ControlPlane:
         """The log of "etcd", "kube-apiserver" or "kube-controller-manager"."""
         return self.folder / f"{name}.log"
 
-    # ---- how
+    # Helpers
 
     @property
     def _audit_log(self) -> Path:
@@ -299,7 +299,7 @@ class ControlPlane:
         return self._connections.exchange(method, path, body, content_type)
 
     def _settle_audit_log(self) -> None:
-        """An entry is written just after the answer is sent: ask for something, and wait until that is in the log."""
+        """Flush the audit log, which lags behind responses, by sending a request and waiting for its entry."""
         if "kube-apiserver" not in self._processes:
             return
         marker = f"/version?audit-settled={secrets.token_hex(8)}"

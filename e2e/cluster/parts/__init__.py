@@ -1,1 +1,1 @@
-"""The parts of the local cluster: one real Kubernetes node out of plain processes, where there is no Docker."""
+"""The local cluster: a single Kubernetes node built from host processes, for machines without Docker."""

@@ -1,4 +1,4 @@
-"""What runs in the cluster to make it one: DNS, kube-state-metrics, metrics-server. Each from an image made here."""
+"""Cluster add-ons from locally built images: CoreDNS, kube-state-metrics and metrics-server."""
 
 from __future__ import annotations
 
@@ -17,22 +17,22 @@ def kube_state_metrics() -> None:
 
 
 def metrics_server() -> None:
-    """Returns when the API is served; figures come with its second round, ≈ 20 s later."""
+    """Deploy metrics-server. Metrics appear after its second scrape, about 20 s later."""
     _deploy("metrics-server", images.METRICS_SERVER, "kube-system")
 
 
 def _deploy(name: str, image: str, namespace: str) -> None:
-    """Load the image, apply manifests/NAME.yaml, wait until available. Raises ClusterError with what its Pods say."""
+    """Load the image, apply manifests/NAME.yaml and wait for availability. Raises ClusterError with diagnostics."""
     images.ensure(image)
     with step(f"deploying {name}"):
         kubectl("apply", "--server-side", "--filename", str(MANIFESTS / f"{name}.yaml"))
         deployment, where = f"deployment/{name}", f"--namespace={namespace}"
         available = ("wait", "--for=condition=Available", deployment, where, "--timeout=5s")
-        wait_for(name, lambda: kubectl_says(*available), 90, lambda: _trouble(deployment, where))
+        wait_for(name, lambda: kubectl_says(*available), 90, lambda: _collect_diagnostics(deployment, where))
 
 
-def _trouble(deployment: str, where: str) -> str:
-    """What the cluster and the program itself say of a Deployment that does not become available."""
+def _collect_diagnostics(deployment: str, where: str) -> str:
+    """Return the pods, events and logs of an unavailable Deployment."""
     events = kubectl("get", "events", where, "--sort-by=.lastTimestamp")
     try:
         log = kubectl("logs", deployment, where, "--tail=15", "--previous")

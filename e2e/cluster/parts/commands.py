@@ -1,4 +1,4 @@
-"""The commands themselves: up, down, status, reload, load-image. Everything that is done is done by the other parts."""
+"""Entry points of the up, down, status, reload and load-image commands."""
 
 from __future__ import annotations
 
@@ -27,19 +27,17 @@ _MODULES = {
 
 def up(arguments: list[str]) -> None:
     parser = argparse.ArgumentParser(
-        prog="up", description="Bring up the cluster, or what is missing of it; print KUBECONFIG."
+        prog="up", description="Start the cluster or its missing components, and print the kubeconfig path."
     )
     parser.add_argument("--with", dest="extras", default="", metavar="A,B", help=f"any of: {', '.join(_EXTRAS)}")
     parser.add_argument(
         "--monitoring-config", type=Path, metavar="DIR", help="alertmanager.yml and prometheus-rules/*.yaml"
     )
-    parser.add_argument(
-        "--disk", default="", metavar="SIZE", help="keep it all on a file system of this size: it can fill up"
-    )
+    parser.add_argument("--disk", default="", metavar="SIZE", help="store the cluster on a file system of this size")
     options = parser.parse_args(arguments)
     extras = [extra for extra in options.extras.split(",") if extra]
     if unknown := set(extras) - set(_EXTRAS):
-        parser.error(f"--with knows no {', '.join(sorted(unknown))}; it knows {', '.join(_EXTRAS)}")
+        parser.error(f"--with: unknown add-on {', '.join(sorted(unknown))}; choose from {', '.join(_EXTRAS)}")
 
     host.check()
     _build("etcd", "kubernetes", "coredns", *[_MODULES[extra] for extra in extras if extra in _MODULES])
@@ -62,27 +60,27 @@ def up(arguments: list[str]) -> None:
 
 
 def down(arguments: list[str]) -> None:
-    argparse.ArgumentParser(prog="down", description="End the cluster and remove everything it left.").parse_args(
-        arguments
-    )
+    argparse.ArgumentParser(prog="down", description="Stop the cluster and remove its state.").parse_args(arguments)
     if not STATE.exists():
         say("no cluster here")
         return
-    with step("ending its processes"):
+    with step("stopping processes"):
         for name in ("kubelet", "kube-proxy", *reversed(processes.names())):
             if name not in ("containerd", "kube-apiserver"):
                 processes.stop(name)
-    with step("ending its containers"):
+    with step("stopping containers"):
         processes.stop("containerd")
         host.end_containers()
         processes.stop("kube-apiserver", hard=True)
-    with step("undoing what it changed on the machine"):
+    with step("restoring host settings"):
         host.restore()
     say("the cluster is gone")
 
 
 def status(arguments: list[str]) -> None:
-    argparse.ArgumentParser(prog="status", description="What runs, and where.").parse_args(arguments)
+    argparse.ArgumentParser(prog="status", description="Show the cluster's processes, logs and addresses.").parse_args(
+        arguments
+    )
     if not STATE.exists():
         raise ClusterError(f"no cluster here: `{HERE.relative_to(layout.ROOT)}/up` makes one")
     running = {name: processes.pid_of(name) for name in processes.names()}
@@ -108,10 +106,8 @@ def status(arguments: list[str]) -> None:
 
 
 def reload(arguments: list[str]) -> None:
-    parser = argparse.ArgumentParser(
-        prog="reload", description="Make Prometheus and Alertmanager read their files again."
-    )
-    parser.add_argument("--monitoring-config", type=Path, metavar="DIR", help="take them from this folder from now on")
+    parser = argparse.ArgumentParser(prog="reload", description="Reload the Prometheus and Alertmanager configuration.")
+    parser.add_argument("--monitoring-config", type=Path, metavar="DIR", help="switch to this configuration directory")
     options = parser.parse_args(arguments)
     if options.monitoring_config:
         monitoring.use_config(options.monitoring_config)
@@ -121,7 +117,7 @@ def reload(arguments: list[str]) -> None:
 def load_image(arguments: list[str]) -> None:
     parser = argparse.ArgumentParser(
         prog="load-image",
-        description="Give the cluster an image: an archive, one that buildah has, or a Dockerfile to be built.",
+        description="Load an image into the cluster from an archive, buildah's storage or a Dockerfile.",
     )
     parser.add_argument("image", help="an archive's path or an image's full name (with --build: the name it gets)")
     parser.add_argument(
@@ -129,7 +125,9 @@ def load_image(arguments: list[str]) -> None:
     )
     parser.add_argument("--file", type=Path, metavar="DOCKERFILE", help="with --build: another Dockerfile")
     parser.add_argument("--build-arg", action="append", default=[], metavar="NAME=VALUE", help="with --build")
-    parser.add_argument("--only-build", action="store_true", help="with --build: leave it to buildah, needs no cluster")
+    parser.add_argument(
+        "--only-build", action="store_true", help="with --build: build without loading; needs no cluster"
+    )
     options = parser.parse_args(arguments)
     if options.build:
         images.build(options.build, options.file, options.image, options.build_arg)
@@ -145,7 +143,7 @@ def load_image(arguments: list[str]) -> None:
 
 
 def main(command: Callable[[list[str]], None]) -> int:
-    """Run a command; errors that were foreseen become one message and exit code 1."""
+    """Run a command, turning expected errors into a message and exit code 1."""
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
         with _one_at_a_time() if command in (up, down) else contextlib.nullcontext():
@@ -154,20 +152,20 @@ def main(command: Callable[[list[str]], None]) -> int:
         print(f"{command.__name__.replace('_', '-')}: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:
-        print("interrupted: `up` goes on from here, `down` removes what there is", file=sys.stderr)
+        print("interrupted: run `up` to resume or `down` to clean up", file=sys.stderr)
         return 130
     return 0
 
 
 @contextlib.contextmanager
 def _one_at_a_time() -> Iterator[None]:
-    """Wait while somebody else brings the cluster up or down."""
+    """Hold the lock that serialises `up` and `down`."""
     lock = Path("/run/lock") / f"{STATE.name}.lock"
     with lock.open("w") as held:
         try:
             fcntl.flock(held, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
-            say("waiting: another `up` or `down` is at work")
+            say("waiting for another `up` or `down` to finish")
             fcntl.flock(held, fcntl.LOCK_EX)
         yield
 
@@ -184,8 +182,8 @@ def _starters(identities: controlplane.Identities) -> dict[str, Callable[[], Non
 
 
 def _build(*modules: str) -> None:
-    with step(f"programs: {', '.join(modules)}"):
+    with step(f"binaries: {', '.join(modules)}"):
         if subprocess.run(
             [sys.executable, str(HERE / "binaries"), *modules], check=False, stdout=subprocess.DEVNULL
         ).returncode:
-            raise ClusterError("the programs could not be built; the reason is above")
+            raise ClusterError("cannot install the binaries; see the output above")

@@ -27,12 +27,12 @@ from tests.controlplane.pki import Authority, KeyPair, service_account_keys
 
 
 class Identities:
-    """Every certificate of the cluster and the kubeconfigs made of them; what exists already is kept."""
+    """The cluster's certificates and kubeconfigs. Existing certificates are reused."""
 
     def __init__(self) -> None:
         self.authority = Authority(PKI_FOLDER)
         self.tokens = service_account_keys(PKI_FOLDER)
-        # The API server shows this one to the API servers behind it (metrics-server).
+        # The API server presents this certificate to aggregated API servers (metrics-server).
         self.front_proxy_authority = Authority(PKI_FOLDER / "front-proxy")
         self.front_proxy = self.front_proxy_authority.issue("client", "front-proxy-client")
         service = ("kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc.cluster.local")
@@ -49,13 +49,13 @@ class Identities:
         kubeconfig.write(KUBECONFIG, APISERVER_URL, self.authority.certificate, admin)
 
     def kubeconfig(self, name: str, user: str | KeyPair) -> Path:
-        """A kubeconfig for one of the cluster's own processes, by its certificate or its user's name."""
+        """Write a component's kubeconfig from a certificate or user name."""
         pair = self.authority.issue(name, user) if isinstance(user, str) else user
         return kubeconfig.write(STATE / "kubeconfigs" / name, APISERVER_URL, self.authority.certificate, pair)
 
 
 def start(identities: Identities) -> None:
-    """Start what does not run yet, and wait until it is ready. Raises ClusterError with the log of what failed."""
+    """Start missing components and wait for readiness. Raises ClusterError with the failed component's log."""
     programs = module_bin("kubernetes")
     processes.ensure(
         "etcd",
@@ -74,12 +74,12 @@ def start(identities: Identities) -> None:
 
 
 def kubectl(*arguments: str, stdin: str | None = None) -> str:
-    """Run kubectl as the administrator. Raises ClusterError with what it said when it fails."""
+    """Run kubectl as the administrator. Raises ClusterError with its output on failure."""
     return run([str(module_bin("kubernetes") / "kubectl"), f"--kubeconfig={KUBECONFIG}", *arguments], stdin=stdin)
 
 
 def kubectl_says(*arguments: str) -> bool:
-    """Whether kubectl succeeds; for things that are waited for."""
+    """Return True if kubectl succeeds."""
     command = [str(module_bin("kubernetes") / "kubectl"), f"--kubeconfig={KUBECONFIG}", *arguments]
     return subprocess.run(command, check=False, capture_output=True).returncode == 0
 

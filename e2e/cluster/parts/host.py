@@ -1,4 +1,4 @@
-"""What the cluster changes on the machine itself: packages (they stay), kernel settings, an address, firewall rules."""
+"""Host changes for the cluster: packages (never removed), kernel settings, an address and firewall rules."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ _FOLDERS_THAT_MAY_BE_EMPTY_THEN = [
 
 
 def check() -> None:
-    """Raise ClusterError where no such cluster can be: not Linux, not root, somebody else's containerd in the way."""
+    """Raise ClusterError unless running as root on Linux without another containerd."""
     if sys.platform != "linux" or os.geteuid() != 0:
         raise ClusterError("this cluster needs Linux and root; elsewhere use kind")
     if CONTAINERD_SOCKET.exists() and processes.pid_of("containerd") is None and not STATE.exists():
@@ -64,9 +64,9 @@ def check() -> None:
 
 
 def prepare(*, monitoring: bool, disk: str) -> None:
-    """Packages, our folder (with `disk`, like "3G", a file system of that size), kernel settings, the node's address.
+    """Set up packages, the state directory, kernel settings and the node address. Idempotent.
 
-    Safe to repeat; the disk of a cluster that is there already stays as it is.
+    ``disk``, such as "3G", puts a new state directory on a file system of that size.
     """
     packages = _PACKAGES + (_MONITORING_PACKAGES if monitoring else [])
     if shutil.which("cc") is None:
@@ -97,13 +97,13 @@ def _mount_disk(size: str) -> None:
 
 
 def restore() -> None:
-    """Undo everything, and remove our folder. Processes must be ended before; goes on where a thing is gone already."""
+    """Revert the host changes and remove the state directory. Stop the cluster's processes first."""
     _restore_settings()
     unmount_below([STATE, CONTAINERD_RUN])
     for namespace in Path("/run/netns").glob("cni-*"):
         subprocess.run(["umount", "--lazy", str(namespace)], check=False, capture_output=True)
         namespace.unlink(missing_ok=True)
-    # The kernel keeps a Pod's network for a while after its last process; its end of the cable need not wait for that.
+    # A pod's network namespace briefly outlives its last process, so delete the veth links explicitly.
     for cable in Path("/sys/class/net/cni0/brif").glob("*"):
         subprocess.run(["ip", "link", "delete", cable.name], check=False, capture_output=True)
     for arguments in (
@@ -142,7 +142,7 @@ def end_containers() -> None:
 
 
 def _kill_cgroup_of(pid: int) -> None:
-    """Kill a container's first process and all that share its place below `kubepods`."""
+    """Kill every process in a container's cgroup under `kubepods`."""
     for line in Path(f"/proc/{pid}/cgroup").read_text().splitlines():
         _, controllers, path = line.split(":", 2)
         if path.startswith("/kubepods") and controllers in ("pids", "memory", ""):
@@ -172,10 +172,10 @@ def _restore_settings() -> None:
 
 
 def _keep_cluster_traffic_here() -> None:
-    """Refuse packets for a Service or Pod that is not there (yet), which would else leave by the machine's own gateway.
+    """Reject packets for nonexistent Services and pods, which would otherwise leave through the default gateway.
 
-    The chains see a packet after kube-proxy's translation: one that is still for a Service has not been translated. The
-    node's own Pods have a narrower route than this one, by cni0.
+    These chains run after kube-proxy's DNAT, so a packet still addressed to a Service has no backend. The node's pods
+    have a more specific route through cni0.
     """
     run(["ip", "route", "replace", "unreachable", POD_RANGE])
     for chain in ("FORWARD", "OUTPUT"):
@@ -185,7 +185,7 @@ def _keep_cluster_traffic_here() -> None:
 
 
 def _remove_iptables_rules() -> None:
-    """Take out our rules and all of kube-proxy, kubelet and CNI; leave everybody else's."""
+    """Remove only the rules of this cluster, kube-proxy, the kubelet and CNI."""
     ours = ("KUBE-", "CNI-", _OUR_RULE)
     for family in ("iptables", "ip6tables"):
         if shutil.which(f"{family}-save") is None:

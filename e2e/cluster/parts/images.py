@@ -18,11 +18,11 @@ from e2e.cluster.parts.progress import step, watch
 from tests.controlplane import debian
 
 BUSYBOX, PYTHON = "docker.io/local/busybox:1", "docker.io/local/python:3.11"
-# Made here under the name that it has everywhere, so that what is written for any cluster runs on this one.
+# Built locally under its upstream name, so that standard manifests work.
 PAUSE = "registry.k8s.io/pause:3.10"
 COREDNS, KUBE_STATE_METRICS = "docker.io/local/coredns:1", "docker.io/local/kube-state-metrics:2"
 METRICS_SERVER = "docker.io/local/metrics-server:1"
-# What the project's own Dockerfile starts from; where there is no registry, a Debian made here gets this name.
+# The Dockerfile's base image. A locally built Debian takes this name, because there is no registry.
 PYTHON_BASE = "docker.io/library/python:3.11-slim-bookworm"
 
 _PAUSE_C, _BUSYBOX_SH = Path(__file__).with_name("pause.c"), Path(__file__).with_name("busybox.sh")
@@ -35,7 +35,7 @@ _DEFAULT_PATH = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/b
 
 @dataclass(frozen=True)
 class Contents:
-    """What is in a one-layer image: files by their path in it, links by their path in it, and what runs."""
+    """The files, symlinks and entry point of a single-layer image."""
 
     entrypoint: Sequence[str]
     files: dict[str, Path] = field(default_factory=dict)
@@ -58,7 +58,7 @@ def ensure(name: str) -> None:
 
 
 def loaded() -> set[str]:
-    """The names of the images that the node has."""
+    """Return the names of the node's images."""
     return set(_ctr("images", "list", "--quiet").split())
 
 
@@ -87,12 +87,12 @@ def build(context: Path, dockerfile: Path | None, name: str, arguments: Sequence
             f"--tag={name}",
         ]
         command += [f"--build-arg={argument}" for argument in arguments]
-        # What this machine's own package index may need.
+        # pip may need the host's index configuration and CA certificates.
         for path in (_CERTIFICATES.parent, _PIP_CONFIGURATION):
             if path.exists():
                 command += ["--volume", f"{path}:{path}:ro"]
         if subprocess.run([*command, f"--file={recipe}", str(context)], check=False, stdout=2).returncode:
-            raise ClusterError(f"{name} was not built; buildah's own words are above")
+            raise ClusterError(f"cannot build {name}; see buildah's output above")
 
 
 def load_from_buildah(name: str) -> None:
@@ -178,7 +178,7 @@ def _contents(name: str, scratch: Path) -> Contents:
 
 
 def _busybox() -> Path:
-    """Built once (≈ 1 min) and kept in the cache."""
+    """Return the cached BusyBox binary, building it on first use (about 1 min)."""
     program = cache_folder() / "images" / "busybox-1.35"
     if not program.exists():
         with step("Debian packages for building busybox"):
@@ -191,7 +191,7 @@ def _busybox() -> Path:
 
 
 def _python_archive() -> Path:
-    """A minimal Debian with Python 3.11, under both names; made once (≈ 1 min) and kept in the cache."""
+    """Return the cached archive of a minimal Debian with Python 3.11, building it on first use (about 1 min)."""
     archive = cache_folder() / "images" / "python-3.11.tar"
     if archive.exists():
         return archive

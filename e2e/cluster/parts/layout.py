@@ -1,4 +1,4 @@
-"""Where the cluster lives: its folder, addresses, ports and names. Everything else asks here."""
+"""The local cluster's directories, addresses, ports and names."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ MANIFESTS = HERE / "manifests"
 STATE = Path(os.environ.get("INCIDENT_COMMANDER_CLUSTER") or "/var/lib/incident-commander-cluster")
 
 NODE_NAME = "ic-node"
-# An address that only this machine has (on `lo`), so that Pods can reach the API server and nobody outside can.
+# Assigned to `lo`, so the API server is reachable from pods but not from other hosts.
 NODE_ADDRESS = "10.250.0.1"
 SERVICE_RANGE, APISERVER_SERVICE, DNS_SERVICE = "10.96.0.0/16", "10.96.0.1", "10.96.0.10"
 POD_RANGE, NODE_POD_RANGE, FAKE_POD_RANGE = "10.244.0.0/16", "10.244.0.0/24", "10.244.128.0/17"
@@ -44,22 +44,22 @@ CONTAINERD_SOCKET = CONTAINERD_RUN / "containerd.sock"
 
 
 class ClusterError(Exception):
-    """A step could not be done; the message says which, why, and what to do."""
+    """A cluster operation failed."""
 
 
 def cache_folder() -> Path:
-    """Where what outlives a cluster is kept: beside the built programs, outside the work tree."""
+    """Return the cache directory, which outlives the cluster."""
     return Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "incident-commander"
 
 
 def module_bin(module: str) -> Path:
-    """The bin folder of a module of `binaries`, whether or not it is built."""
+    """Return a module's bin directory, whether or not it is installed."""
     command = [sys.executable, str(HERE / "binaries"), module, "--where"]
     return Path(run(command).strip())
 
 
 def run(command: list[str], *, stdin: str | None = None) -> str:
-    """The output of a command. Raises ClusterError with what it said when it fails, or when it is missing."""
+    """Return a command's output. Raises ClusterError if it fails or is missing."""
     try:
         return subprocess.run(command, input=stdin, check=True, capture_output=True, text=True).stdout
     except FileNotFoundError as error:

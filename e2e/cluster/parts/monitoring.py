@@ -41,9 +41,9 @@ _URLS = {"prometheus": PROMETHEUS_URL, "alertmanager": ALERTMANAGER_URL}
 
 
 def use_config(folder: Path | None) -> None:
-    """Take rules and routes from this folder from now on (none: stay with what is used, at first the defaults).
+    """Switch to a rules and routes directory. None keeps the current one, initially the default.
 
-    Raises ClusterError when the folder has no alertmanager.yml.
+    Raises ClusterError if the directory has no alertmanager.yml.
     """
     if folder is None and MONITORING_CONFIG.exists():
         return
@@ -89,7 +89,7 @@ def start_alertmanager() -> None:
 
 
 def reload() -> None:
-    """Make both read their files again. Raises ClusterError with the log when one of them refuses what it read."""
+    """Reload Prometheus and Alertmanager. Raises ClusterError with the log if either rejects its configuration."""
     for name, url in _URLS.items():
         if processes.pid_of(name) is not None:
             _reload_one(name, url)
@@ -104,7 +104,7 @@ def _reload_one(name: str, url: str) -> None:
 
 
 def _last_reload(name: str, url: str) -> float:
-    """When the configuration was last accepted, in seconds since 1970."""
+    """Return the Unix time of the last successful reload."""
     with urllib.request.urlopen(f"{url}/metrics", timeout=10) as answer:
         text = answer.read().decode()
     found = re.search(rf"^{name}_config_last_reload_success_timestamp_seconds (\S+)$", text, re.MULTILINE)
@@ -112,7 +112,7 @@ def _last_reload(name: str, url: str) -> float:
 
 
 def _with_cluster_dns(command: list[str]) -> list[str]:
-    """The command with the cluster's name server in place of the machine's, for this process alone."""
+    """Wrap a command so that it uses the cluster's DNS server."""
     resolver = STATE / "cluster-resolv.conf"
     resolver.write_text(f"nameserver {DNS_SERVICE}\nsearch svc.cluster.local cluster.local\noptions ndots:5\n")
     script = 'mount --bind "$0" "$(readlink --canonicalize /etc/resolv.conf)" && exec "$@"'
@@ -140,7 +140,7 @@ def _prometheus_configuration(identities: Identities) -> dict[str, object]:
                 "honor_labels": True,
                 "static_configs": [{"targets": ["kube-state-metrics.monitoring.svc.cluster.local:8080"]}],
             },
-            # Processes beside the cluster, when whoever starts them says where they are.
+            # Operator processes on the host, registered through file-based service discovery.
             {
                 "job_name": "incident-commander",
                 "file_sd_configs": [
@@ -159,7 +159,9 @@ def _prometheus_configuration(identities: Identities) -> dict[str, object]:
 
 
 def _kubelet_job(tls: dict[str, str], path: str) -> dict[str, object]:
-    """One of the kubelet's pages; all have the job `kubelet`, as rules in the wild expect, and a metrics_path each."""
+    """Build the scrape job for a kubelet endpoint, with the `job` and `metrics_path` labels that common rules
+    expect.
+    """
     return {
         "job_name": f"kubelet{path}",
         "scheme": "https",
@@ -168,7 +170,7 @@ def _kubelet_job(tls: dict[str, str], path: str) -> dict[str, object]:
         "tls_config": tls,
         "kubernetes_sd_configs": [{"role": "node", "api_server": APISERVER_URL, "tls_config": tls}],
         "relabel_configs": [
-            # Fake nodes have no kubelet to be asked.
+            # Fake nodes have no kubelet to scrape.
             {
                 "source_labels": ["__meta_kubernetes_node_annotation_kwok_x_k8s_io_node"],
                 "regex": "fake",
@@ -183,8 +185,8 @@ def _kubelet_job(tls: dict[str, str], path: str) -> dict[str, object]:
 
 
 def _control_plane_job(name: str, address: str, tls: dict[str, str] | None = None) -> dict[str, object]:
-    """Whether a component is up. Of its own metrics only the process's are kept: they are many, and nobody asks."""
-    # The scheduler and the controller-manager have certificates of their own making.
+    """Build a component's scrape job. Only process metrics are kept; the many others are unused."""
+    # The scheduler and controller-manager use self-signed certificates.
     secure = {"scheme": "https", "tls_config": {**tls, "insecure_skip_verify": True}} if tls else {}
     return {
         "job_name": name,
@@ -196,7 +198,9 @@ def _control_plane_job(name: str, address: str, tls: dict[str, str] | None = Non
 
 
 def _pods_job(tls: dict[str, str]) -> dict[str, object]:
-    """Every Pod annotated prometheus.io/scrape=true, at prometheus.io/port (else its ports) and prometheus.io/path."""
+    """Build the scrape job for pods with prometheus.io/scrape, prometheus.io/port and prometheus.io/path
+    annotations.
+    """
     annotation = "__meta_kubernetes_pod_annotation_prometheus_io"
     return {
         "job_name": "pods",

@@ -71,7 +71,7 @@ conf_dir = "{STATE}/cni"
 
 
 def start_runtime() -> None:
-    """containerd with the sandbox image; after it images can be loaded."""
+    """Start containerd and load the sandbox image."""
     _write("cni/10-incident-commander.conflist", json.dumps(_NETWORK, indent=1))
     config = _write("containerd.toml", _CONTAINERD)
     command = ["containerd", "--config", str(config), "--log-level", "warn"]
@@ -80,7 +80,7 @@ def start_runtime() -> None:
 
 
 def start(identities: Identities) -> None:
-    """kubelet and kube-proxy; returns when the node is Ready."""
+    """Start the kubelet and kube-proxy, and wait until the node is Ready."""
     programs = module_bin("kubernetes")
     kubelet = [
         str(programs / "kubelet"),
@@ -96,7 +96,7 @@ def start(identities: Identities) -> None:
         f"--kubeconfig={identities.kubeconfig('kube-proxy', 'system:kube-proxy')}",
         f"--hostname-override={NODE_NAME}",
         "--proxy-mode=iptables",
-        # NodePorts on the node's own address only, which nobody outside can reach.
+        # Bind NodePorts only to the node address, which other hosts cannot reach.
         "--nodeport-addresses=primary",
         f"--cluster-cidr={POD_RANGE}",
         f"--metrics-bind-address=127.0.0.1:{PROXY_METRICS_PORT}",
@@ -113,7 +113,7 @@ def start(identities: Identities) -> None:
 
 
 def start_fake_nodes(identities: Identities) -> None:
-    """kwok, which plays the kubelet of every Node annotated kwok.x-k8s.io/node=fake."""
+    """Start kwok, which simulates the kubelet of every Node annotated kwok.x-k8s.io/node=fake."""
     command = [
         str(module_bin("kwok") / "kwok"),
         f"--kubeconfig={identities.kubeconfig('kwok', identities.kwok)}",
@@ -152,7 +152,7 @@ def _kubelet_configuration(identities: Identities) -> dict[str, object]:
         "nodeStatusUpdateFrequency": "5s",
         "podLogsDir": str(STATE / "pod-logs"),
         "volumePluginDir": str(STATE / "volume-plugins"),
-        # How full a volume is, is measured each minute by default.
+        # By default, volume usage is measured only once a minute.
         "volumeStatsAggPeriod": "10s",
         "imageGCHighThresholdPercent": 99,
         "imageGCLowThresholdPercent": 98,

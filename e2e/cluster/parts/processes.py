@@ -1,7 +1,6 @@
-"""Processes that outlive the command that starts them, each with a pid file and a log of its own.
+"""Daemon processes, each with a pid file and a log.
 
-A pid file holds the pid and the process's start time, so that a number given to somebody else meanwhile is never taken
-for ours.
+The pid file also holds the start time, so a reused pid is never mistaken for the daemon.
 """
 
 from __future__ import annotations
@@ -33,13 +32,13 @@ def ensure(
     if pid_of(name) is None:
         with step(f"starting {name}"):
             _start(name, command, environment or {})
-            wait_for(name, lambda: _still(name) and ready(), seconds, lambda: tail(name))
+            wait_for(name, lambda: _require_running(name) and ready(), seconds, lambda: tail(name))
     else:
         wait_for(name, ready, seconds, lambda: tail(name))
 
 
 def pid_of(name: str) -> int | None:
-    """The pid of a running process that we started, or None."""
+    """Return the daemon's pid, or None if it is not running."""
     try:
         pid, started = (PID_FOLDER / f"{name}.pid").read_text().split()
     except FileNotFoundError:
@@ -48,7 +47,7 @@ def pid_of(name: str) -> int | None:
 
 
 def names() -> list[str]:
-    """All that was started, running or not, in the order of starting."""
+    """Return the names of all daemons, running or not, in start order."""
     files = sorted(PID_FOLDER.glob("*.pid"), key=lambda file: file.stat().st_mtime_ns)
     return [file.stem for file in files]
 
@@ -59,7 +58,7 @@ def signal_to(name: str, number: signal.Signals) -> None:
 
 
 def stop(name: str, *, hard: bool = False) -> None:
-    """End one process: asked first, then killed; `hard` skips the asking."""
+    """Stop a daemon with SIGTERM, then SIGKILL. ``hard`` sends SIGKILL immediately."""
     if (pid := pid_of(name)) is not None:
         with contextlib.suppress(ProcessLookupError):
             os.kill(pid, signal.SIGKILL if hard else signal.SIGTERM)
@@ -77,7 +76,7 @@ def log_of(name: str) -> Path:
 
 
 def tail(name: str, lines: int = 20) -> str:
-    """The end of a process's log, for an error message."""
+    """Return the end of a daemon's log for an error message."""
     if not log_of(name).exists():
         return ""
     text = log_of(name).read_text(errors="replace").splitlines()[-lines:]
@@ -85,7 +84,7 @@ def tail(name: str, lines: int = 20) -> str:
 
 
 def answers(url: str) -> bool:
-    """Whether one of our processes says that it is well; on loopback its certificate does not matter."""
+    """Return True if a loopback health endpoint responds with 200. Its certificate is not verified."""
     anybody = ssl.create_default_context()
     anybody.check_hostname, anybody.verify_mode = False, ssl.CERT_NONE
     try:
@@ -110,15 +109,15 @@ def _start(name: str, command: list[str], environment: Mapping[str, str]) -> Non
     (PID_FOLDER / f"{name}.pid").write_text(f"{process.pid} {_start_time(process.pid)}")
 
 
-def _still(name: str) -> bool:
-    """True while it runs. Raises ClusterError when it ended: nobody need wait for it any longer."""
+def _require_running(name: str) -> bool:
+    """Return True if the daemon is running, or raise ClusterError."""
     if pid_of(name) is None:
-        raise ClusterError(f"{name} ended instead of becoming ready\n{tail(name)}")
+        raise ClusterError(f"{name} exited before becoming ready\n{tail(name)}")
     return True
 
 
 def _start_time(pid: int) -> str | None:
-    """When the process started, in clock ticks since the boot; None when there is none, or only its remains."""
+    """Return the start time in clock ticks since boot, or None for a missing or zombie process."""
     try:
         fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     except (FileNotFoundError, ProcessLookupError):

@@ -30,7 +30,7 @@ docs/deciding.md:
   "kubectl create rolebinding ann-decides -n shop --clusterrole=incident-approver --user=ann@example.com":
     runs: tests/chart/test_on_api_server.py
 docs/developing.md:
-  "make test                 # everything; ARGS=\"-k name -x\" goes to pytest":
+  "make test                 # unit and simulation tests":
     runs: .ci/run
 docs/install.md:
   "make image IMAGE=REGISTRY/incident-commander:0.1.0     # by Docker; without it, on Debian, by buildah":

@@ -12,7 +12,7 @@ from tests.units import shared
 
 @pytest.fixture(scope="module")
 def prometheus() -> StubPrometheus:
-    """Knows which alerts fire."""
+    """Return the fake Prometheus, which reports only firing alerts."""
     stub: StubPrometheus = shared("Prometheus", StubPrometheus)
     return stub
 

@@ -63,11 +63,11 @@ class TestWhatIsExpected:
         ("text", "why"),
         [
             ("[", "expected"),
-            ("- a", "no mapping"),
-            ("healty: true", "healty: not known"),
-            ("healthy: perhaps", "not true or false"),
-            ("title: nothing else", "nothing tells"),
-            ("says: [{a: b}]", "not a list of words"),
+            ("- a", "expected a mapping"),
+            ("healty: true", "healty: unknown key"),
+            ("healthy: perhaps", "expected true or false"),
+            ("title: nothing else", "nothing to score"),
+            ("says: [{a: b}]", "expected a list of keywords"),
         ],
     )
     def test_is_refused_with_the_reason_where_it_cannot_be(self, tmp_path: Path, text: str, why: str) -> None:
@@ -97,7 +97,7 @@ def test_each_case_is_diagnosed_and_counted(tmp_path: Path, capsys: pytest.Captu
     assert main([str(tmp_path)]) == 0
     printed = capsys.readouterr()
     assert "cause right" in printed.out
-    assert "x: not known" in printed.err
+    assert "x: unknown key" in printed.err
 
 
 def test_an_archive_of_cases_is_as_good_as_a_folder(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -111,7 +111,7 @@ def test_an_archive_of_cases_is_as_good_as_a_folder(tmp_path: Path, capsys: pyte
     assert json.loads(capsys.readouterr().out)["totals"]["cause right"] == [1, 1]
     with pytest.raises(SystemExit):
         main([str(case / "paste.txt")])
-    assert "no archive that can be read" in capsys.readouterr().err
+    assert "cannot read the archive" in capsys.readouterr().err
 
 
 def test_as_the_operator_sees_it_only_the_target_of_the_alert_counts(

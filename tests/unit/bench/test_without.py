@@ -43,5 +43,5 @@ def test_nothing_left_out_changes_nothing() -> None:
 
 
 def test_an_unknown_part_is_named_and_refused() -> None:
-    with pytest.raises(argparse.ArgumentTypeError, match="nothing is called evnets"):
+    with pytest.raises(argparse.ArgumentTypeError, match="unknown evidence type evnets"):
         parts("evnets,logs")

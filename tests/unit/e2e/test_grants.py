@@ -43,7 +43,7 @@ def test_requests_of_others_are_not_ours(tmp_path: Path) -> None:
 def test_what_rbac_refused_is_named() -> None:
     finding = examine([READ], [(READ, True), (PATCH, False)], [])
     assert finding.refused == (PATCH,)
-    assert "RBAC refused what was asked: executor patch deployments.apps" in str(finding)
+    assert "RBAC denied: executor patch deployments.apps" in str(finding)
 
 
 def test_what_is_granted_and_never_used_needs_a_reason() -> None:

@@ -50,7 +50,7 @@ def test_what_is_silent_for_no_reason_stands_first() -> None:
     known, unknown = Selector("pg_up", (), ()), Selector("upp", (), ())
     found = [Silent(known, ("A",), "no such metric", "no exporter"), Silent(unknown, ("B", "C"), "no such metric", "")]
     lines = report(found, 5).splitlines()
-    assert lines[0] == "rules: every series of 2 of 5 alerts was seen; 1 selectors are silent for no reason"
+    assert lines[0] == "rules: every series of 2 of 5 alerts was seen; 1 selectors have no series and no exemption"
     assert "B, C: no such metric for upp" in lines[1]
 
 
