@@ -411,31 +411,31 @@ class TestDecidingInAChat:
         def stored() -> Any:
             return cluster.plane.request("GET", WAITING)
 
-        assert f"{PEOPLE[0]} has taken it over" in press(cluster, table, "Claim")
+        assert f"{PEOPLE[0]} claimed" in press(cluster, table, "Claim")
         assert stored()["spec"]["claim"]["by"] == PEOPLE[0]
-        assert f"{PEOPLE[0]} has taken it over" in press(cluster, table, "Approve")
+        assert f"claimed by {PEOPLE[0]}" in press(cluster, table, "Approve")
         assert "approval" not in stored()["spec"]
-        assert "handed back" in press(cluster, table, "Release")
+        assert "is released" in press(cluster, table, "Release")
         assert "Recorded: Approve" in press(cluster, table, "Approve")
         assert stored()["spec"]["approval"]["approver"] == PEOPLE[0]
         before = stored()
-        assert press(cluster, table, "Approve") == "You decided already: Approve."
+        assert "already decided: Approve" in press(cluster, table, "Approve")
         assert stored() == before
 
     def test_who_has_not_is_told_politely_and_named_in_an_event(self, cluster: Installed, table: Table) -> None:
         before = cluster.plane.request("GET", WAITING)
-        assert "Sorry, bob@example.com may not do this" in press(cluster, table, "Snooze", "T1/U1")
+        assert "bob@example.com lacks permission" in press(cluster, table, "Snooze", "T1/U1")
         assert "notifications.people" in press(cluster, table, "Snooze", "T1/U9")
         assert cluster.plane.request("GET", WAITING) == before
         events = cluster.plane.request("GET", f"/api/v1/namespaces/{DECIDED}/events")["items"]
         told = [event["message"] for event in events if event["reason"] == "DecisionRefused"]
-        assert any("T1/U1" in message and "bob@example.com may not" in message for message in told)
-        assert any("T1/U9 is in no table" in message for message in told)
+        assert any("T1/U1" in message and "bob@example.com was denied" in message for message in told)
+        assert any("T1/U9 is not listed" in message for message in told)
 
     @pytest.mark.usefixtures("table")
     @pytest.mark.parametrize("user", ["carol@example.com", f"system:serviceaccount:{OPERATOR_NAMESPACE}:executor"])
     def test_a_forged_table_gives_no_other_name(self, cluster: Installed, user: str) -> None:
-        assert f"may not act in the name of {user}" in press(cluster, {("slack", "T1/U0"): user}, "Snooze")
+        assert f"permission to impersonate {user}" in press(cluster, {("slack", "T1/U0"): user}, "Snooze")
 
 
 def test_the_chart_finds_its_crds_beside_it() -> None:

@@ -65,7 +65,7 @@ async def test_an_alert_resolved_by_a_scrape_gap_does_not_end_the_outage() -> No
     assert incident.status.impact is not None
     assert incident.status.impact.end_unconfirmed
     assert (over_at(incident) or fixed_at) >= fixed_at
-    assert "until it was over" not in render(shop, incident)
+    assert "until recovery" not in render(shop, incident)
 
 
 async def test_downtime_is_not_reported_as_failed_requests_and_grows_with_a_recurrence() -> None:
@@ -75,7 +75,7 @@ async def test_downtime_is_not_reported_as_failed_requests_and_grows_with_a_recu
     assert first is not None
     assert first.minutes is not None
     assert (first.failed, first.end_unconfirmed) == (None, None)
-    assert "until it was over" in render(shop, incident)
+    assert "until recovery" in render(shop, incident)
     assert "requests failed" not in render(shop, incident)
 
     shop.failing = True
@@ -88,7 +88,7 @@ async def test_downtime_is_not_reported_as_failed_requests_and_grows_with_a_recu
     await shop.run(900)
     incident = await calculate_impact(shop)
     assert incident.status.outcome is Outcome.SELF_HEALED
-    for claim in ("by itself;", "had to do anything", "nobody's help"):
+    for claim in ("without a fix;", "manual actions needed", "without intervention"):
         assert claim not in render(shop, incident)
 
 
@@ -117,7 +117,7 @@ async def test_a_manual_incident_involves_a_human_and_no_alert() -> None:
     incident = await calculate_impact(shop)
     assert incident.status.outcome is Outcome.SELF_HEALED
     assert "person opened it" in render(shop, incident)
-    for claim in ("had to do anything", "first alert", "alert fired"):
+    for claim in ("manual actions needed", "first alert", "alert fired"):
         assert claim not in render(shop, incident)
     assert incident.status.impact is not None
     record = record_of(incident, incident.status.impact, None, followed=None)
@@ -135,6 +135,6 @@ async def test_a_target_deleted_while_awaiting_approval_was_not_changed() -> Non
     shop.world.api.delete(kinds.DEPLOYMENT, "shop", "web")
     await shop.run(400)
     incident = await calculate_impact(shop)
-    assert verdict(incident)[0] == "Not touched: the target was deleted"
-    for claim in ("Changed", "changed to mend", "until it was over"):
+    assert verdict(incident)[0] == "Nothing was changed: the target was deleted"
+    for claim in ("A fix was applied", "## Remediation", "until recovery"):
         assert claim not in render(shop, incident)

@@ -29,7 +29,7 @@ async def play(stage: Stage) -> None:
     alerts = (channels.pagerduty.alerts.get(key), channels.opsgenie.alerts.get(key, [])[:1])
     stage.check(alerts == ("trigger", ["create"]), "pagers call people", str(alerts))
 
-    for member, answer in ((UNKNOWN, "nothing here says who you are"), (STRANGER, "may not do this")):
+    for member, answer in ((UNKNOWN, "is not mapped"), (STRANGER, "lacks permission")):
         told = await _press(stage, channels, "approve", member)
         stage.check(answer in told, f"who may not approve is told so: {told[:60]}…", told)
     await stage.untouched("web", broken)
@@ -102,7 +102,7 @@ def _nothing_twice(stage: Stage, channels: Channels) -> None:
     wrong = {name: texts for name, texts in read.items() if len(texts) != EVENTS or len({*texts}) != EVENTS}
     stage.check(not wrong, f"{len(read)} products were told of {EVENTS} events, of each once", str(wrong))
     shown, story = len(_shown(stage, channels)), _story(stage, channels)
-    expected = ["New incident", "Approval needed", "Being fixed", "Fixed"]
+    expected = ["New incident", "Approval needed", "Applying fix", "Fixed"]
     stage.check(
         (shown, story) == (1, expected), "the chat has one message, its story in the thread", f"{shown} {story}"
     )

@@ -15,7 +15,7 @@ async def play(stage: Stage) -> None:
     await stage.ended(manual, "Closed", "SelfHealed")
     report = await _read_report(stage, manual)
     stage.check("person opened it" in report, "a manual trigger counts as human involvement", report)
-    _check_absent(stage, report, "had to do anything", "first alert")
+    _check_absent(stage, report, "manual actions needed", "first alert")
 
     # The old pods keep serving, and the workload exports no request metrics.
     await stage.roll_out("web", image=stage.variables["MISSING_IMAGE"])

@@ -1,1 +1,1 @@
-"""What remains of an Incident: its timeline, and what it says happened. Pure; whoever reports or counts reads this."""
+"""Incident history: timelines, records, audit events, the change journal and reports."""

@@ -1,4 +1,4 @@
-"""Events of Kubernetes, mostly about an Incident. Pure."""
+"""Builders for Kubernetes Events. Pure."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from incident_commander.ports import Object
 def event(
     incident: Incident, reason: Reason, message: str, *, key: str, now: datetime, warning: bool = False
 ) -> Object:
-    """As it is created. Its name is derived from ``key``, so that a repeated try posts no second one."""
+    """Build an Event about an Incident. Its name is derived from ``key``, so a retry creates no duplicate."""
     meta = incident.metadata
-    about = {
+    reference = {
         "apiVersion": API_VERSION,
         "kind": "Incident",
         "namespace": meta.namespace,
@@ -26,11 +26,11 @@ def event(
         "uid": meta.uid,
         "resourceVersion": meta.resource_version,
     }
-    return event_about(about, reason.value, message, key=f"{meta.uid}/{key}/{reason}", now=now, warning=warning)
+    return event_about(reference, reason.value, message, key=f"{meta.uid}/{key}/{reason}", now=now, warning=warning)
 
 
 def event_about(about: Object, reason: str, message: str, *, key: str, now: datetime, warning: bool = False) -> Object:
-    """The same about another object, which ``key`` must tell apart."""
+    """Build an Event about any object. ``key`` must be unique to the object and the occurrence."""
     at = format_time(now)[:19] + "Z"
     suffix = hashlib.sha256(key.encode()).hexdigest()[:12]
     return {

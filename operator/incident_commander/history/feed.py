@@ -1,7 +1,7 @@
-"""What happened to an Incident, from what is stored: before and after one write, or from its timeline alone. Pure.
+"""Lifecycle events derived from an Incident's status before and after a write. Pure.
 
-Logs, metrics, Events and messages read this, so that each thing is worked out once. An entry of the timeline is named
-for good by the Incident's UID and its serial number: whoever has seen it drops it when it comes again.
+Logs, metrics, Events and notifications share this derivation. Consumers deduplicate timeline entries by the Incident's
+UID and the entry's serial number.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from incident_commander.history.timeline import last_serial, since
 
 @dataclass(frozen=True, slots=True)
 class PhaseChanged:
-    """It moved on, so long after ``before`` began; None where the timeline does not say when that was."""
+    """A phase transition. ``seconds`` is the time spent in ``before``, or None if unknown."""
 
     before: Phase
     after: Phase
@@ -35,7 +35,7 @@ class PhaseChanged:
 
 @dataclass(frozen=True, slots=True)
 class Diagnosed:
-    """Causes, likeliest first, and how many things could not be read."""
+    """A completed diagnosis: the causes, most likely first, and the number of evidence gaps."""
 
     causes: tuple[str, ...]
     gaps: int
@@ -52,7 +52,7 @@ class RoundDecided:
 
 @dataclass(frozen=True, slots=True)
 class ApprovalEnded:
-    """The wait for a person ended: Approved, Rejected, Expired or Overtaken."""
+    """The end of an approval request: Approved, Rejected, Expired or Overtaken."""
 
     decision: str
     seconds: float
@@ -60,21 +60,21 @@ class ApprovalEnded:
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """What was done was measured."""
+    """The result of verifying a fix."""
 
     result: CheckResult
 
 
 @dataclass(frozen=True, slots=True)
 class UndoEnded:
-    """What was done was to be taken back; ``proven``: the target shows it."""
+    """The end of an undo. ``proven`` is True if the target was verified as restored."""
 
     proven: bool
 
 
 @dataclass(frozen=True, slots=True)
 class Ended:
-    """It reached an outcome, so long after it was created, and after its first alert began to fire."""
+    """An outcome, with the seconds since the Incident's creation and since its first alert started."""
 
     outcome: Outcome
     cause: str
@@ -86,21 +86,21 @@ Event = PhaseChanged | Diagnosed | RoundDecided | ApprovalEnded | Measured | Und
 
 
 def happened(incident: Incident, after: IncidentStatus, now: datetime) -> Iterator[Event]:
-    """What the write from ``incident.status`` to ``after`` recorded."""
+    """Yield the events implied by a status change from ``incident.status`` to ``after``."""
     before = incident.status
     if before.phase is not after.phase:
         yield PhaseChanged(before.phase, after.phase, _seconds_in_phase(incident, now))
         if before.phase is Phase.AWAITING_APPROVAL:
-            asked = next((e.at for e in reversed(before.timeline) if e.reason == Reason.APPROVAL_REQUIRED), now)
-            yield ApprovalEnded(_answer(after), (now - asked).total_seconds())
+            requested_at = next((e.at for e in reversed(before.timeline) if e.reason == Reason.APPROVAL_REQUIRED), now)
+            yield ApprovalEnded(_classify_approval(after), (now - requested_at).total_seconds())
         if before.phase is Phase.ROLLING_BACK:
             checked = after.verification.undo_checked if after.verification is not None else None
             yield UndoEnded(checked is CheckResult.PASS)
     if not before.hypotheses and after.hypotheses:
         yield Diagnosed(tuple(h.cause.value for h in after.hypotheses), len(after.gaps))
     round_ = after.consensus
-    known = (before.consensus.decision, RoundDecision.OPEN, RoundDecision.OUTDATED)
-    if round_.decision not in known and round_.opened_at is not None:
+    ignored_decisions = (before.consensus.decision, RoundDecision.OPEN, RoundDecision.OUTDATED)
+    if round_.decision not in ignored_decisions and round_.opened_at is not None:
         yield RoundDecided(round_.decision, (now - round_.opened_at).total_seconds(), tuple(round_.votes))
     result = after.verification.result if after.verification is not None else None
     if result is not None and (before.verification is None or before.verification.result is None):
@@ -113,12 +113,12 @@ def happened(incident: Incident, after: IncidentStatus, now: datetime) -> Iterat
 
 
 def recorded(before: IncidentStatus, after: IncidentStatus) -> list[TimelineEntry]:
-    """The entries of the timeline that a write added."""
+    """Return the timeline entries that a write added."""
     return since(after.timeline, last_serial(before.timeline))
 
 
 def _seconds_in_phase(incident: Incident, now: datetime) -> float | None:
-    """How long it has been in its phase. An end is no phase that is measured."""
+    """Return the time spent in the current phase, or None if it is terminal or its start is unknown."""
     phase = incident.status.phase
     began = incident.metadata.creation_timestamp if phase is Phase.PENDING else None
     for entry in reversed([] if phase.terminal else incident.status.timeline):
@@ -128,7 +128,7 @@ def _seconds_in_phase(incident: Incident, now: datetime) -> float | None:
     return max(0.0, (now - began).total_seconds()) if began is not None else None
 
 
-def _answer(after: IncidentStatus) -> str:
+def _classify_approval(after: IncidentStatus) -> str:
     if after.phase is Phase.EXECUTING:
         return "Approved"
     return after.outcome.value if after.outcome in (Outcome.REJECTED, Outcome.EXPIRED) else "Overtaken"

@@ -1,4 +1,4 @@
-"""What an Incident cost, from what was measured while it lasted. Pure: no series, no statement."""
+"""Estimates of an Incident's user impact and cost from metrics. Pure; missing data is reported as unknown."""
 
 from __future__ import annotations
 
@@ -13,31 +13,31 @@ from incident_commander.api.service_profile import ServiceProfile
 from incident_commander.ports import Series
 
 TOLERATED = 0.01
-"""Share of requests that may fail without anybody noticing, where no objective says another."""
+"""The error ratio that is tolerated if the service has no objective."""
 BEFORE = timedelta(minutes=30)
-"""How long before the first alert users may have felt it."""
+"""How far before the first alert to look for user impact."""
 _MINUTE = 60.0
-_LARGEST = 999_999_999_999_999.0
+_MAX_ESTIMATE = 999_999_999_999_999.0
 
 
 @dataclass(frozen=True, slots=True)
 class Signals:
-    """What was measured every ``step`` seconds. None: it was not asked, or nobody answered; empty: there is no data."""
+    """Service metrics sampled every ``step`` seconds. None means not queried or unavailable; empty means no data."""
 
     step: int
     errors: Sequence[Series] | None = None
-    """Share of requests that failed, by who answered."""
+    """Error ratio per serving workload or pod."""
     rate: Sequence[Series] = ()
     """Requests per second, by the same labels."""
     latency: Sequence[Series] = ()
-    """Milliseconds."""
+    """Latency in milliseconds."""
     unready: Sequence[Series] = ()
-    """Share of the pods that were not ready."""
+    """Fraction of pods that were not ready."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Moment:
-    """``lost``: share of requests that failed; None where requests are not measured. ``felt``: users noticed."""
+class _Sample:
+    """One sample. ``lost`` is the error ratio, None if unmeasured; ``felt`` is True if users were affected."""
 
     at: float
     lost: float | None
@@ -49,97 +49,106 @@ class _Moment:
 def profile_of(
     target: TargetRef | None, labels: Mapping[str, str], known: Sequence[ServiceProfile]
 ) -> ServiceProfile | None:
-    """The profile of a target: one that names it goes before one that selects it, and that before one for all."""
+    """Select the target's ServiceProfile: a match by name wins over a label selector, then over a catch-all."""
     if target is None:
         return None
-    found = []
+    candidates = []
     for profile in known:
-        spec, wanted = profile.spec, profile.spec.selector.match_labels
+        spec, selector = profile.spec, profile.spec.selector.match_labels
         named = any(fnmatchcase(target.short, glob) for glob in spec.targets)
         if (
             profile.metadata.namespace == target.namespace
             and (named or not spec.targets)
-            and wanted.items() <= labels.items()
+            and selector.items() <= labels.items()
         ):
-            found.append(((not named, -len(wanted), profile.metadata.name), profile))
-    return min(found, key=lambda pair: pair[0])[1] if found else None
+            candidates.append(((not named, -len(selector), profile.metadata.name), profile))
+    return min(candidates, key=lambda pair: pair[0])[1] if candidates else None
 
 
 def impact(
     began: datetime, until: datetime, signals: Signals, profile: ServiceProfile | None, *, alerted: bool = True
 ) -> Impact:
-    """From the first alert, or from before it where users felt it then already, until it was over."""
+    """Estimate the impact from the first alert, or from the earlier start of user impact, to ``until``."""
     name, by_hand = (profile.metadata.name, profile.spec.by_hand) if profile is not None else ("", None)
-    moments = _felt_since(_moments(signals, profile), began.timestamp(), until.timestamp())
-    if not moments:
+    samples = _select_incident_samples(_build_samples(signals, profile), began.timestamp(), until.timestamp())
+    if not samples:
         minutes = _estimate_unmeasured_minutes(began, until, alerted=alerted)
-        why = "Requests and pods were not measured, so how much failed is not known."
-        return Impact(since=began, until=until, minutes=minutes, profile=name, by_hand=by_hand, unknown=[why])
-    felt = [moment for moment in moments if moment.felt]
-    expected = max(len(moments), int((until.timestamp() - moments[0].at) / signals.step))
-    missing = (expected - len(moments)) * signals.step / _MINUTE
-    spent = len(felt) * signals.step / _MINUTE
-    either = signals.step / _MINUTE if felt else 0.0
-    since = datetime.fromtimestamp(moments[0].at, UTC) if felt else began
-    has_requests = any(moment.has_requests for moment in moments)
-    criterion = _noticed(profile) if has_requests else "no pod was ready"
-    found = Impact(
+        caveat = "No request or pod metrics are available, so the failure rate is unknown."
+        return Impact(since=began, until=until, minutes=minutes, profile=name, by_hand=by_hand, unknown=[caveat])
+    affected = [sample for sample in samples if sample.felt]
+    expected = max(len(samples), int((until.timestamp() - samples[0].at) / signals.step))
+    missing = (expected - len(samples)) * signals.step / _MINUTE
+    affected_minutes = len(affected) * signals.step / _MINUTE
+    margin = signals.step / _MINUTE if affected else 0.0
+    since = datetime.fromtimestamp(samples[0].at, UTC) if affected else began
+    has_requests = any(sample.has_requests for sample in samples)
+    criterion = _describe_impact_criterion(profile) if has_requests else "no pod was ready"
+    result = Impact(
         since=since,
         until=until,
         minutes=_estimate(
-            spent,
-            (max(0.0, spent - either), spent + either + missing),
+            affected_minutes,
+            (max(0.0, affected_minutes - margin), affected_minutes + margin + missing),
             "min",
-            f"{len(felt)} of {len(moments)} samples, {signals.step} s each, in which {criterion}",
+            f"{len(affected)} of {len(samples)} samples, {signals.step} s each, in which {criterion}",
             "Prometheus",
         ),
         profile=name,
         by_hand=by_hand,
     )
-    shares = [moment.lost for moment in moments if moment.lost is not None]
-    if not shares:
-        return found.model_copy(update={"unknown": ["Nobody measures requests, so how many failed is not known."]})
-    worst = max(moments, key=lambda moment: (moment.lost or 0.0, moment.has_requests))
-    peak_text = f"{max(shares):.0%} of requests failed" if worst.has_requests else "no pod was ready"
-    found = _worth(found, shares, signals.step, missing, profile, peak_text)
-    if not all(moment.has_requests for moment in moments):
-        why = "Request metrics do not cover the whole period; time without a ready pod counts as a full outage."
-        return found.model_copy(update={"failed": None, "unknown": [*found.unknown, why]})
-    return found
+    error_ratios = [sample.lost for sample in samples if sample.lost is not None]
+    if not error_ratios:
+        return result.model_copy(
+            update={"unknown": ["No request metrics are available, so the failure rate is unknown."]}
+        )
+    worst = max(samples, key=lambda sample: (sample.lost or 0.0, sample.has_requests))
+    peak_text = f"{max(error_ratios):.0%} of requests failed" if worst.has_requests else "no pod was ready"
+    result = _add_estimates(result, error_ratios, signals.step, missing, profile, peak_text)
+    if not all(sample.has_requests for sample in samples):
+        caveat = "Request metrics do not cover the whole period; time without a ready pod counts as a full outage."
+        return result.model_copy(update={"failed": None, "unknown": [*result.unknown, caveat]})
+    return result
 
 
-def _worth(
-    found: Impact, shares: Sequence[float], step: int, missing: float, profile: ServiceProfile | None, peak_text: str
+def _add_estimates(
+    result: Impact,
+    error_ratios: Sequence[float],
+    step: int,
+    missing: float,
+    profile: ServiceProfile | None,
+    peak_text: str,
 ) -> Impact:
-    """What follows from the share of requests that failed."""
-    outage = sum(shares) * step / _MINUTE
-    """Minutes in which all would have failed, to the same effect."""
-    peak = max(shares)
-    most = outage + missing * peak + step / _MINUTE * peak
-    mean = sum(shares) / len(shares) * 100
+    """Add the estimates that derive from the error ratio: failed requests, users, cost and error budget."""
+    outage = sum(error_ratios) * step / _MINUTE
+    """The equivalent duration of a full outage, in minutes."""
+    peak = max(error_ratios)
+    max_outage = outage + missing * peak + step / _MINUTE * peak
+    mean = sum(error_ratios) / len(error_ratios) * 100
     parts: dict[str, Estimate] = {
         "failed": _estimate(
             mean,
-            (min(shares) * 100, peak * 100),
+            (min(error_ratios) * 100, peak * 100),
             "%",
-            f"mean of {len(shares)} samples; the worst had {peak:.0%}",
+            f"mean of {len(error_ratios)} samples; the worst had {peak:.0%}",
             "Prometheus",
         )
     }
     unknown = []
-    source = f"ServiceProfile {found.profile}"
+    source = f"ServiceProfile {result.profile}"
     spec = profile.spec if profile is not None else None
     if spec is None:
-        unknown.append("No ServiceProfile says how many use it, and what a minute costs.")
+        unknown.append("No ServiceProfile defines the number of users or the cost per minute.")
     if spec is not None and spec.users is not None:
-        hit = spec.users * peak
+        affected_users = spec.users * peak
         formula = f"{peak_text} at worst, with {spec.users} users at a time"
-        parts["users"] = _estimate(hit, (spec.users * mean / 100, spec.users), "users", formula, source, places=0)
+        parts["users"] = _estimate(
+            affected_users, (spec.users * mean / 100, spec.users), "users", formula, source, places=0
+        )
     if spec is not None and spec.cost is not None:
         price = float(spec.cost.per_minute)
         basis = f" ({spec.cost.basis})" if spec.cost.basis else ""
         formula = f"{spec.cost.per_minute} {spec.cost.currency} a minute{basis}, for {outage:.2f} min of full outage"
-        bounds = (price * max(0.0, outage - step / _MINUTE * peak), price * most)
+        bounds = (price * max(0.0, outage - step / _MINUTE * peak), price * max_outage)
         parts["money"] = _estimate(price * outage, bounds, spec.cost.currency, formula, source, places=2)
     if spec is not None and spec.objective is not None:
         allowed = (100 - float(spec.objective.percent)) / 100 * spec.objective.window_days * 24 * 60
@@ -148,82 +157,84 @@ def _worth(
                 f"{outage:.2f} min of full outage ÷ {allowed:.1f} min that {spec.objective.percent}% "
                 f"in {spec.objective.window_days} days allow, with even traffic"
             )
-            bounds = (outage / allowed * 100, most / allowed * 100)
+            bounds = (outage / allowed * 100, max_outage / allowed * 100)
             parts["error_budget"] = _estimate(outage / allowed * 100, bounds, "% of the error budget", formula, source)
-    return found.model_copy(update={**parts, "unknown": unknown})
+    return result.model_copy(update={**parts, "unknown": unknown})
 
 
-def _moments(signals: Signals, profile: ServiceProfile | None) -> list[_Moment]:
-    """At each time of which anything is known."""
+def _build_samples(signals: Signals, profile: ServiceProfile | None) -> list[_Sample]:
+    """Return one sample for each timestamp that has error or readiness data."""
     objective = profile.spec.objective if profile is not None else None
     tolerated = (100 - float(objective.percent)) / 100 if objective is not None else TOLERATED
-    slow = objective.max_latency_milliseconds if objective is not None else None
-    weights = {_who(series): dict(series.points) for series in signals.rate}
-    lost = _by_time(
-        signals.errors or (), lambda series, at: weights.get(_who(series), {}).get(at, 0.0) if weights else 1.0
+    max_latency = objective.max_latency_milliseconds if objective is not None else None
+    weights = {_get_label_set(series): dict(series.points) for series in signals.rate}
+    error_ratios = _average_by_time(
+        signals.errors or (),
+        lambda series, at: weights.get(_get_label_set(series), {}).get(at, 0.0) if weights else 1.0,
     )
-    latency, unready = _by_time(signals.latency, _even), _by_time(signals.unready, _even)
-    found = []
-    for at in sorted({*lost, *unready}):
-        nobody = unready.get(at, 0.0) >= 1.0
-        share = 1.0 if nobody else lost.get(at)
-        late = slow is not None and latency.get(at, 0.0) > slow
-        found.append(
-            _Moment(
+    latency, unready = (
+        _average_by_time(signals.latency, _weigh_equally),
+        _average_by_time(signals.unready, _weigh_equally),
+    )
+    samples = []
+    for at in sorted({*error_ratios, *unready}):
+        none_ready = unready.get(at, 0.0) >= 1.0
+        ratio = 1.0 if none_ready else error_ratios.get(at)
+        too_slow = max_latency is not None and latency.get(at, 0.0) > max_latency
+        samples.append(
+            _Sample(
                 at,
-                share,
-                nobody or late or (share is not None and share > tolerated),
-                share is not None and share == lost.get(at),
+                ratio,
+                none_ready or too_slow or (ratio is not None and ratio > tolerated),
+                ratio is not None and ratio == error_ratios.get(at),
             )
         )
-    return found
+    return samples
 
 
-def _by_time(found: Sequence[Series], weight: Callable[[Series, float], float]) -> dict[float, float]:
-    """The mean at each time, by how much each series counts."""
+def _average_by_time(all_series: Sequence[Series], weight: Callable[[Series, float], float]) -> dict[float, float]:
+    """Return the weighted mean of the series at each timestamp."""
     sums: dict[float, tuple[float, float]] = {}
-    for series in found:
+    for series in all_series:
         for at, value in series.points:
-            counts, total = weight(series, at), sums.get(at, (0.0, 0.0))
-            sums[at] = (total[0] + counts * value, total[1] + counts)
-    return {at: total / counts for at, (total, counts) in sums.items() if counts > 0}
+            factor, total = weight(series, at), sums.get(at, (0.0, 0.0))
+            sums[at] = (total[0] + factor * value, total[1] + factor)
+    return {at: total / factor for at, (total, factor) in sums.items() if factor > 0}
 
 
-def _even(series: Series, at: float) -> float:
+def _weigh_equally(series: Series, at: float) -> float:
     return 1.0
 
 
-def _who(series: Series) -> frozenset[tuple[str, str]]:
+def _get_label_set(series: Series) -> frozenset[tuple[str, str]]:
     return frozenset(series.labels.items())
 
 
-def _felt_since(moments: Sequence[_Moment], began: float, until: float) -> list[_Moment]:
-    """Those of the Incident: from the alert on, and as long before as users felt it without a break."""
-    before = [moment for moment in moments if moment.at < began]
-    first = next((place for place in range(len(before), 0, -1) if not before[place - 1].felt), None)
-    # Felt for as long as is known: it was there before, and is not this Incident's alone.
-    own = before[first:] if first is not None else []
-    return [*own, *(moment for moment in moments if began <= moment.at <= until)]
+def _select_incident_samples(samples: Sequence[_Sample], began: float, until: float) -> list[_Sample]:
+    """Return the samples from the alert onwards, plus the unbroken run of affected samples before it."""
+    before = [sample for sample in samples if sample.at < began]
+    first = next((index for index in range(len(before), 0, -1) if not before[index - 1].felt), None)
+    # Impact that fills the whole lookback predates this Incident and is not attributed to it.
+    lead_in = before[first:] if first is not None else []
+    return [*lead_in, *(sample for sample in samples if began <= sample.at <= until)]
 
 
-def _noticed(profile: ServiceProfile | None) -> str:
+def _describe_impact_criterion(profile: ServiceProfile | None) -> str:
     objective = profile.spec.objective if profile is not None else None
-    share = f"{100 - float(objective.percent):.4g}%" if objective is not None else f"{TOLERATED:.0%}"
-    slow = objective.max_latency_milliseconds if objective is not None else None
-    late = f", or they took more than {slow} ms" if slow is not None else ""
-    return f"more than {share} of requests failed{late}, or no pod was ready"
+    threshold = f"{100 - float(objective.percent):.4g}%" if objective is not None else f"{TOLERATED:.0%}"
+    max_latency = objective.max_latency_milliseconds if objective is not None else None
+    latency_clause = f", or they took more than {max_latency} ms" if max_latency is not None else ""
+    return f"more than {threshold} of requests failed{latency_clause}, or no pod was ready"
 
 
 def _estimate_unmeasured_minutes(began: datetime, until: datetime, *, alerted: bool) -> Estimate:
     minutes = max(0.0, (until - began).total_seconds() / _MINUTE)
     period, source = ("the alert fired", SOURCE_ALERT) if alerted else ("the Incident was open", SOURCE_INCIDENT)
-    return _estimate(
-        minutes, (0.0, minutes), "min", f"time in which {period}; whether users felt it is not known", source
-    )
+    return _estimate(minutes, (0.0, minutes), "min", f"time in which {period}; user impact is unknown", source)
 
 
 def _estimate(
     value: float, bounds: tuple[float, float], unit: str, formula: str, source: str, *, places: int = 1
 ) -> Estimate:
-    shown, low, high = (f"{min(max(0.0, number), _LARGEST):.{places}f}" for number in (value, *bounds))
+    shown, low, high = (f"{min(max(0.0, number), _MAX_ESTIMATE):.{places}f}" for number in (value, *bounds))
     return Estimate(value=shown, low=low, high=high, unit=unit, formula=formula, source=source)

@@ -1,6 +1,6 @@
-"""Where patterns are kept that people brought: in four ConfigMaps, so that everybody is told of them.
+"""Storage for imported post-mortems, sharded across four ConfigMaps that all users share.
 
-Each is an entry under its UID. Writing it twice changes nothing, and several people may write at a time.
+Entries are keyed by UID, so writes are idempotent and can be concurrent.
 """
 
 from __future__ import annotations
@@ -16,43 +16,45 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Cluster, Object, PatchType
 
 NAMES = tuple(f"incident-commander-imported-{number}" for number in range(4))
-_AT_ONCE = 300
-"""Entries of one write: each has some 2 KB at most, and the API server takes 3 MB."""
+_MAX_ENTRIES_PER_WRITE = 300
+"""An entry is at most about 2 KB, and the API server accepts requests of up to 3 MB."""
 
 
 class Imported:
-    """Raises ``ClusterError``, and ``StoreError`` where there is no more room."""
+    """The store of imported patterns. Methods raise ``ClusterError``, or ``StoreError`` when it is full."""
 
     def __init__(self, cluster: Cluster, namespace: str) -> None:
         self._cluster = cluster
         self._namespace = namespace
 
     async def read(self) -> list[Pattern]:
-        """All that are understood."""
-        found = []
+        """Return all patterns that can be parsed."""
+        patterns = []
         for name in NAMES:
             try:
                 stored = await self._cluster.get(CONFIG_MAP, self._namespace, name)
             except NotFound:
                 continue
-            found += [one for text in fields.strings(stored, "data").values() if (one := pattern_in(text)) is not None]
-        return found
+            patterns += [
+                pattern for text in fields.strings(stored, "data").values() if (pattern := pattern_in(text)) is not None
+            ]
+        return patterns
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """Add them; one with a UID that is there already takes its place."""
-        await self._write({one.uid: one.stored() for one in patterns})
+        """Add patterns, replacing any with the same UID."""
+        await self._write({pattern.uid: pattern.stored() for pattern in patterns})
 
     async def forget(self, uids: Collection[str]) -> None:
-        """Delete them. One that is not there is no error."""
+        """Delete patterns by UID, ignoring missing ones."""
         await self._write(dict.fromkeys(uids))
 
     async def _write(self, entries: Mapping[str, str | None]) -> None:
-        places: defaultdict[str, dict[str, str | None]] = defaultdict(dict)
+        shards: defaultdict[str, dict[str, str | None]] = defaultdict(dict)
         for uid, text in entries.items():
-            places[NAMES[zlib.crc32(uid.encode()) % len(NAMES)]][uid] = text
-        for name, all_ in places.items():
-            for some in _some(all_):
-                await self._patch(name, some)
+            shards[NAMES[zlib.crc32(uid.encode()) % len(NAMES)]][uid] = text
+        for name, shard in shards.items():
+            for batch in _split_batches(shard):
+                await self._patch(name, batch)
 
     async def _patch(self, name: str, entries: Mapping[str, str | None]) -> None:
         where = (CONFIG_MAP, self._namespace, name)
@@ -67,11 +69,11 @@ class Imported:
                 await self._cluster.create(CONFIG_MAP, self._namespace, {**new, "data": entries})
             except AlreadyExists:
                 await self._patch(name, entries)
-        except Invalid as error:  # beyond a megabyte
-            raise StoreError(f"ConfigMap {name} is full ({error}); keep them in a file: --store FILE") from error
+        except Invalid as error:  # The ConfigMap would exceed 1 MiB.
+            raise StoreError(f"ConfigMap {name} is full ({error}); import into a file instead: --store FILE") from error
 
 
-def _some(entries: Mapping[str, str | None]) -> Iterator[Mapping[str, str | None]]:
+def _split_batches(entries: Mapping[str, str | None]) -> Iterator[Mapping[str, str | None]]:
     uids = [*entries]
-    for start in range(0, len(uids), _AT_ONCE):
-        yield {uid: entries[uid] for uid in uids[start : start + _AT_ONCE]}
+    for start in range(0, len(uids), _MAX_ENTRIES_PER_WRITE):
+        yield {uid: entries[uid] for uid in uids[start : start + _MAX_ENTRIES_PER_WRITE]}

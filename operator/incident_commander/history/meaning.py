@@ -1,4 +1,4 @@
-"""What was found by its words, ordered by what it means, too, as an embedding model has it. Pure."""
+"""Reranking of keyword matches by embedding similarity. Pure."""
 
 from __future__ import annotations
 
@@ -12,19 +12,21 @@ from incident_commander.history.audience import may_recall
 from incident_commander.ports import Similar
 
 _WEIGHT = 0.15
-"""Beside the share of common words. From 0.08 to 0.5 ``bench/remembered.py`` finds nearly the same."""
+"""Weight of embedding similarity relative to word overlap. Benchmark results barely change from 0.08 to 0.5."""
 
 
 def comparable(to: Pattern, past: Sequence[Pattern]) -> list[Pattern]:
-    """It, and the texts before it that are worth a model's look, the nearest by their words first."""
-    before = near(to.text, [one for one in past if may_recall(one, to)])
-    found = sorted(before, key=lambda one: one.share, reverse=True)
-    return [to, *islice((one.pattern for one in found), MOST_COMPARED)]
+    """Return the patterns to embed: ``to``, followed by its best keyword matches among past Incidents."""
+    matches = near(to.text, [candidate for candidate in past if may_recall(candidate, to)])
+    ranked = sorted(matches, key=lambda candidate: candidate.share, reverse=True)
+    return [to, *islice((candidate.pattern for candidate in ranked), MOST_COMPARED)]
 
 
 def ordered(found: Iterable[Similar], likenesses: Mapping[str, int]) -> list[Similar]:
-    """Those that were compared change places with each other; the others keep theirs. By UID, in percent."""
+    """Rerank the results that have a score in ``likenesses`` (percent, by UID). The rest keep their positions."""
     found = [*found]
-    moved = [one for one in found if one.pattern.uid in likenesses]
-    again = iter(sorted(moved, key=lambda one: one.share + _WEIGHT * likenesses[one.pattern.uid] / 100, reverse=True))
-    return [next(again) if one.pattern.uid in likenesses else one for one in found]
+    scored = [result for result in found if result.pattern.uid in likenesses]
+    reranked = iter(
+        sorted(scored, key=lambda result: result.share + _WEIGHT * likenesses[result.pattern.uid] / 100, reverse=True)
+    )
+    return [next(reranked) if result.pattern.uid in likenesses else result for result in found]

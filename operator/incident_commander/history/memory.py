@@ -1,4 +1,4 @@
-"""What an Incident was like, and which of the past ones are like it. Pure."""
+"""Extraction of an Incident's pattern, and ranking of similar past Incidents. Pure."""
 
 from __future__ import annotations
 
@@ -24,25 +24,25 @@ from incident_commander.history.words.story import began_at
 from incident_commander.ports import Similar
 
 _LONGEST = 120
-"""Characters of a sentence: a month of them shares a megabyte."""
-_STORY = 1024
+"""Kept short because a month of records shares one 1 MiB ConfigMap."""
+_MAX_QUERY_LENGTH = 1024
 _DONE = frozenset({StepOutcome.APPLIED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
 _OBJECTS = frozenset({CitationKind.OBJECT, CitationKind.EVENT})
 _REDACTOR = Redactor()
 
 
 def pattern_of(incident: Incident, *, followed: bool | None = None) -> Pattern | None:
-    """Of an Incident, over or not; None where nobody knows when it began.
+    """Build the pattern of an open or finished Incident; return None if its start time is unknown.
 
-    ``followed``: whether people did what was recommended.
+    ``followed`` is whether users applied the recommended fix manually.
     """
     status, spec, meta = incident.status, incident.spec, incident.metadata
     began = began_at(incident)
     if began is None:
         return None
-    first = status.hypotheses[0] if status.hypotheses else None
-    cited = first.evidence if first is not None else []
-    says = next((gist(one.value) for one in cited if one.kind is CitationKind.LOG), "")
+    top = status.hypotheses[0] if status.hypotheses else None
+    citations = top.evidence if top is not None else []
+    log_summary = next((gist(citation.value) for citation in citations if citation.kind is CitationKind.LOG), "")
     reasons = (decision.reason for decision in (spec.undo, spec.approval) if decision is not None)
     return Pattern(
         uid=meta.uid,
@@ -51,78 +51,80 @@ def pattern_of(incident: Incident, *, followed: bool | None = None) -> Pattern |
         began=began,
         alerts=list(dict.fromkeys(alert.name[:_LONGEST] for alert in spec.alerts))[:MOST_NAMES],
         target=status.target,
-        around=list(islice(dict.fromkeys(_around(incident)), MOST_NAMES)),
+        around=list(islice(dict.fromkeys(_iter_related_objects(incident)), MOST_NAMES)),
         cause=status.cause,
-        confidence=first.confidence if first is not None else 0,
-        says=_REDACTOR.text(says or _gist(incident))[:_LONGEST],
-        tried=[*_tried(incident, followed)][-MOST_TRIALS:],
+        confidence=top.confidence if top is not None else 0,
+        says=_REDACTOR.text(log_summary or _summarise_cause(incident))[:_LONGEST],
+        tried=[*_iter_trials(incident, followed)][-MOST_TRIALS:],
         outcome=status.outcome or "",
         reason=_REDACTOR.text(next(filter(None, reasons), ""))[:_LONGEST],
     )
 
 
 def question_of(incident: Incident) -> Pattern | None:
-    """The same of one that is looked at, with all that may stand in a post-mortem."""
+    """Build a search pattern for the Incident, with a longer description to match against post-mortems."""
     pattern = pattern_of(incident)
-    return pattern and pattern.model_copy(update={"story": _REDACTOR.text(_gist(incident))[:_STORY]})
+    return pattern and pattern.model_copy(
+        update={"story": _REDACTOR.text(_summarise_cause(incident))[:_MAX_QUERY_LENGTH]}
+    )
 
 
-def _gist(incident: Incident) -> str:
-    """The cause in words; without one what the alert says: the rules say the same of all that they do not know."""
-    found = incident.status.hypotheses[:1]
-    known = (one.summary for one in found if one.cause is not Cause.UNKNOWN)
-    return next(known, incident.spec.description) or next((one.summary for one in found), "")
+def _summarise_cause(incident: Incident) -> str:
+    """Return the cause's summary. For an unknown cause, whose summary is generic, prefer the description."""
+    top = incident.status.hypotheses[:1]
+    known = (hypothesis.summary for hypothesis in top if hypothesis.cause is not Cause.UNKNOWN)
+    return next(known, incident.spec.description) or next((hypothesis.summary for hypothesis in top), "")
 
 
-def _around(incident: Incident) -> Iterator[str]:
-    """What the first cause rests on beside the target and its pods, whose names do not come again."""
-    about = str(incident.spec.target_ref)
+def _iter_related_objects(incident: Incident) -> Iterator[str]:
+    """Yield the objects that the top hypothesis cites, except the target and short-lived Pods and ReplicaSets."""
+    target = str(incident.spec.target_ref)
     for hypothesis in incident.status.hypotheses[:1]:
         cited = [citation.ref for citation in hypothesis.evidence if citation.kind in _OBJECTS]
-        for ref in (str(hypothesis.object or about), *cited):
-            if ref != about and not ref.startswith(("Pod/", "ReplicaSet/")):
+        for ref in (str(hypothesis.object or target), *cited):
+            if ref != target and not ref.startswith(("Pod/", "ReplicaSet/")):
                 yield ref[:_LONGEST]
 
 
-def _tried(incident: Incident, followed: bool | None) -> Iterator[Trial]:
+def _iter_trials(incident: Incident, followed: bool | None) -> Iterator[Trial]:
     status = incident.status
     if followed and status.plan is not None:
         steps = [step for step in status.plan.steps if step.verb is not Verb.NONE]
-        over = over_at(incident) is not None or None
-        yield from (_trial(step, over, status.plan.runbook) for step in steps)
+        recovered = over_at(incident) is not None or None
+        yield from (_build_trial(step, recovered, status.plan.runbook) for step in steps)
     for attempt in status.execution.attempts:
-        yield from _of_attempt(incident, attempt)
+        yield from _iter_attempt_trials(incident, attempt)
 
 
-def _trial(step: Step | StepRecord, helped: bool | None, runbook: str) -> Trial:
+def _build_trial(step: Step | StepRecord, helped: bool | None, runbook: str) -> Trial:
     change = in_words(changes(step.operations, step.pre_image)) if step.operations else ""
     return Trial(action=step.action, change=_REDACTOR.text(change)[:_LONGEST], helped=helped, runbook=runbook)
 
 
-def _of_attempt(incident: Incident, attempt: Attempt) -> Iterator[Trial]:
+def _iter_attempt_trials(incident: Incident, attempt: Attempt) -> Iterator[Trial]:
     done = [step for step in attempt.steps if step.outcome in _DONE and step.verb is not Verb.NONE]
-    helped, asked = _helped(incident, attempt), incident.undo_asked(attempt)
-    by_a_person = asked and attempt.outcome is StepOutcome.UNDONE
+    helped, undo_requested = _has_helped(incident, attempt), incident.undo_asked(attempt)
+    undone_by_user = undo_requested and attempt.outcome is StepOutcome.UNDONE
     for step in done:
-        # What helped and is not wanted all the same is no success, and no failure either.
-        trial = _trial(step, None if by_a_person and helped else helped, attempt.runbook)
-        yield trial.model_copy(update={"taken_back": by_a_person})
+        # A fix that worked but was undone by a user is neither a success nor a failure.
+        trial = _build_trial(step, None if undone_by_user and helped else helped, attempt.runbook)
+        yield trial.model_copy(update={"taken_back": undone_by_user})
 
 
-def _helped(incident: Incident, attempt: Attempt) -> bool | None:
-    """Whether it was measured to. What was undone by itself did not."""
+def _has_helped(incident: Incident, attempt: Attempt) -> bool | None:
+    """Return whether the attempt passed verification, or None if unknown. An automatic undo is a failure."""
     if attempt.outcome is not StepOutcome.APPLIED and not incident.undo_asked(attempt):
         return False
-    found = measured(incident, attempt)
-    return found is CheckResult.PASS if found in (CheckResult.PASS, CheckResult.FAIL) else None
+    result = measured(incident, attempt)
+    return result is CheckResult.PASS if result in (CheckResult.PASS, CheckResult.FAIL) else None
 
 
-_CAUSE, _ALERTS, _AROUND, _TARGET, _WORDS = 4.0, 1.5, 2.0, 1.0, 3.0
-"""What each kind of sign counts, if it is as rare as the others. One alert on one workload may have many causes."""
-_ALIKE = 0.5
-"""Share of the signs from which on one of another cause, or of none, is alike."""
+_CAUSE_WEIGHT, _ALERT_WEIGHT, _EVIDENCE_WEIGHT, _TARGET_WEIGHT, _TEXT_WEIGHT = 4.0, 1.5, 2.0, 1.0, 3.0
+"""Feature weights before scaling by rarity. Alert and target weigh little: they can have many causes."""
+_MIN_SIMILARITY = 0.5
+"""Minimum similarity for an Incident whose cause is different or unknown."""
 _WORD = re.compile(r"(?<!\w)[^\W\d_]{4,}(?!\w)")
-"""Without digits: those of images and times do not come again."""
+"""Words without digits, because image tags and timestamps do not recur."""
 
 
 def similar(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
@@ -131,30 +133,35 @@ def similar(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
 
 
 def rank_similar(to: Pattern, past: Sequence[Pattern]) -> list[Similar]:
-    """Those that began before it and have its cause or most of its signs, the most alike first, then the newest.
+    """Return earlier Incidents with the same cause or mostly the same features, by similarity and then recency.
 
-    A sign that few have counts more than one that many have (as in BM25, by the logarithm of how rare it is).
+    Rare features weigh more, by logarithmic inverse document frequency as in BM25.
     """
-    known = [(one, _signs(one)) for one in past if one.began < to.began and one.uid != to.uid]
-    having = Counter(chain.from_iterable(signs for _, signs in known))
-    marks = {sign: weight * log(1 + (len(known) + 1) / (having[sign] + 1)) for sign, weight in _signs(to).items()}
-    whole = sum(marks.values())
-    found = []
-    for one, signs in known:
-        common = [sign for sign in marks if sign in signs]
-        share = sum(marks[sign] for sign in common) / whole if common else 0.0
-        if share >= _ALIKE or f"cause {to.cause}" in signs:
-            told = [sign for sign in common if " " in sign]
-            found.append(Similar(one, share, [*told, "what was said"] if len(told) < len(common) else told))
-    return sorted(found, key=lambda one: (round(one.share, 2), one.pattern.began), reverse=True)
+    candidates = [(entry, _extract_features(entry)) for entry in past if entry.began < to.began and entry.uid != to.uid]
+    frequency = Counter(chain.from_iterable(features for _, features in candidates))
+    weights = {
+        feature: weight * log(1 + (len(candidates) + 1) / (frequency[feature] + 1))
+        for feature, weight in _extract_features(to).items()
+    }
+    total = sum(weights.values())
+    matches = []
+    for entry, features in candidates:
+        common = [feature for feature in weights if feature in features]
+        score = sum(weights[feature] for feature in common) / total if common else 0.0
+        if score >= _MIN_SIMILARITY or f"cause {to.cause}" in features:
+            labelled = [feature for feature in common if " " in feature]
+            matches.append(
+                Similar(entry, score, [*labelled, "message text"] if len(labelled) < len(common) else labelled)
+            )
+    return sorted(matches, key=lambda entry: (round(entry.share, 2), entry.pattern.began), reverse=True)
 
 
-def _signs(pattern: Pattern) -> dict[str, float]:
-    """What marks it, with what that counts. Words that were said are bare; other signs say what they are."""
+def _extract_features(pattern: Pattern) -> dict[str, float]:
+    """Return a pattern's weighted features. Message words are bare; other features are prefixed with their type."""
     names = set(_WORD.findall(f"{pattern.target} {pattern.namespace}".lower()))
     words = set(_WORD.findall(lasting(pattern.says).lower())) - names
-    signs = {f"cause {pattern.cause}": _CAUSE} if pattern.cause not in ("", Cause.UNKNOWN) else {}
-    signs |= {f"alert {name}": _ALERTS / len(pattern.alerts) for name in pattern.alerts}
-    signs |= {f"target {lasting(pattern.target)}": _TARGET} if pattern.target else {}
-    signs |= {f"evidence {lasting(ref)}": _AROUND / len(pattern.around) for ref in pattern.around}
-    return signs | {word: _WORDS / len(words) for word in words}
+    features = {f"cause {pattern.cause}": _CAUSE_WEIGHT} if pattern.cause not in ("", Cause.UNKNOWN) else {}
+    features |= {f"alert {name}": _ALERT_WEIGHT / len(pattern.alerts) for name in pattern.alerts}
+    features |= {f"target {lasting(pattern.target)}": _TARGET_WEIGHT} if pattern.target else {}
+    features |= {f"evidence {lasting(ref)}": _EVIDENCE_WEIGHT / len(pattern.around) for ref in pattern.around}
+    return features | {word: _TEXT_WEIGHT / len(words) for word in words}

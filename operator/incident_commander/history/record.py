@@ -1,4 +1,4 @@
-"""One small line for each Incident that ended. It outlasts the Incident: reports of whole months rest on it."""
+"""The compact record of a finished Incident. It outlives the Incident and feeds the monthly reports."""
 
 from __future__ import annotations
 
@@ -18,32 +18,32 @@ from incident_commander.history.reports.verdicts import first_end, involves_huma
 
 
 class Record(Pattern):
-    """What it was like, and what reports need beside that."""
+    """An Incident's pattern, plus the fields that reports need."""
 
     team: ShortText = ""
     severity: ShortText = ""
     runbook: ShortText = ""
-    """Of the plan that was carried out, or recommended; empty where there was none."""
+    """The Runbook that was applied or recommended, if any."""
     mode: ShortText = ""
     outcome: ShortText
     over: Timestamp | None = None
-    """Its last alert was resolved."""
+    """When the outage ended."""
     ended: Timestamp
-    """The operator was done with it. A later undo by a person changes nothing of that."""
+    """When the Incident finished. A later undo by a user does not change this."""
     changed: Timestamp | None = None
-    """The first change."""
+    """When the first fix was applied."""
     undone: bool = False
-    """What was changed was taken back."""
+    """Whether a fix was undone."""
     people: int = 0
-    """How many decided about it."""
+    """The number of users who made a decision."""
     human_involved: bool | None = None
     """True if a user opened it, decided about it or was escalated to."""
     why: ShortText = ""
-    """Why it was handed to people: the reason of its last entry."""
+    """The reason of the last timeline entry, which explains an escalation."""
     followed: bool | None = None
-    """Whether the target came to be as it was recommended, though the operator did not touch it; None: not asked."""
+    """Whether the recommended fix was applied manually; None if this was not checked."""
     agreed: Annotated[list[ShortText], Field(max_length=16)] = []
-    """Agents that voted for the last plan; none where it only asked people."""
+    """Agents that approved the last plan; empty if the plan only escalated."""
     objected: Annotated[list[ShortText], Field(max_length=16)] = []
     """Agents that voted against it."""
     minutes: ShortText = ""
@@ -52,19 +52,19 @@ class Record(Pattern):
     money: ShortText = ""
     currency: ShortText = ""
     by_hand: ByHand | None = None
-    """What the team says of incidents that people mend on their own."""
+    """The team's estimate of manual recovery time."""
 
 
 def record_of(
     incident: Incident, impact: Impact, profile: ServiceProfile | None, *, followed: bool | None
 ) -> Record | None:
-    """Of an Incident that ended; None of one that did not."""
+    """Build the record of a finished Incident; return None if it is still open."""
     status, ended, pattern = incident.status, first_end(incident), pattern_of(incident, followed=followed)
     if status.outcome is None or pattern is None or ended is None:
         return None
     plan, attempts = status.plan, status.execution.attempts
     applied = next((entry.at for entry in status.timeline if entry.reason == Reason.APPLIED), None)
-    asked = [entry.reason for entry in status.timeline if entry.reason != Outcome.ESCALATED]
+    reasons = [entry.reason for entry in status.timeline if entry.reason != Outcome.ESCALATED]
     money = impact.money
     votes = status.consensus.votes if plan is not None and not plan.only_asks else []
     return Record(
@@ -79,7 +79,7 @@ def record_of(
         undone=any(attempt.outcome is StepOutcome.UNDONE for attempt in attempts),
         people=len(people(incident)),
         human_involved=involves_human(incident) or None,
-        why=asked[-1] if asked else "",
+        why=reasons[-1] if reasons else "",
         followed=followed,
         agreed=[vote.agent for vote in votes if vote.decision is Decision.APPROVE][:16],
         objected=[vote.agent for vote in votes if vote.decision is Decision.REJECT][:16],

@@ -1,4 +1,4 @@
-"""Memory of everybody: the records of the last twelve months, what people imported, and a store of one's own."""
+"""Similarity search over twelve months of records, imported post-mortems and an optional local store."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from incident_commander.history.memory import similar
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.ports import Cluster, PatternStore, Recalled, Similar
 
-_OF_A_STORE = 10
-"""The nearest of a store, which may hold 100,000."""
+_MAX_STORE_RESULTS = 10
+"""Results used from a local store, which may hold 100,000 patterns."""
 _MAX_STORE_CANDIDATES = 50
 """A store ranks across namespaces, so more results are requested than are shown."""
 
 
 class RecordedMemory:
-    """An ``IncidentMemory``."""
+    """An ``IncidentMemory`` backed by the record ConfigMaps."""
 
     def __init__(
         self,
@@ -34,9 +34,9 @@ class RecordedMemory:
         recent: Sequence[Pattern] = (),
         likenesses: Mapping[str, int] = MappingProxyType({}),
     ) -> None:
-        """``recent``: what ended lately, of which there may be no record yet.
+        """Configure the sources. ``recent`` holds finished Incidents that may not have a record yet.
 
-        ``likenesses``: by UID, in percent, how near a model found what was imported; they order that.
+        ``likenesses`` holds embedding similarities (percent, by UID) that rerank imported patterns.
         """
         self._recent = recent
         self._likenesses = likenesses
@@ -48,24 +48,24 @@ class RecordedMemory:
     async def similar(self, to: Pattern) -> Recalled:
         """Return similar Incidents of the same namespace, and shared post-mortems. Raises ``ClusterError``."""
         records, incomplete = await read_records(self._cluster, self._namespace, months_until(month_of(self._now())))
-        gaps = [f"the records of {', '.join(incomplete)} are not whole"] if incomplete else []
+        gaps = [f"the records of {', '.join(incomplete)} are incomplete"] if incomplete else []
         imported: Sequence[Pattern] = []
         try:
             imported = await Imported(self._cluster, self._namespace).read()
         except Forbidden as error:
-            gaps.append(f"what was imported was not asked: {error}")
-        known_to_records = {record.uid for record in records}
-        recent = [one for one in self._recent if one.uid not in known_to_records]
-        found = [*similar(to, [*records, *recent, *imported]), *near(to.text, imported)]
+            gaps.append(f"imported post-mortems were not searched: {error}")
+        recorded_uids = {record.uid for record in records}
+        recent = [entry for entry in self._recent if entry.uid not in recorded_uids]
+        matches = [*similar(to, [*records, *recent, *imported]), *near(to.text, imported)]
         if self._store is not None:
             try:
                 nearest = await self._store.nearest(to.text, _MAX_STORE_CANDIDATES)
-                found += [one for one in nearest if may_recall(one.pattern, to)][:_OF_A_STORE]
+                matches += [entry for entry in nearest if may_recall(entry.pattern, to)][:_MAX_STORE_RESULTS]
             except StoreError as error:
-                gaps.append(f"the store was not asked: {error}")
-        known = {one.pattern.uid: one for one in reversed(found) if may_recall(one.pattern, to)}
-        return Recalled(ordered(sorted(known.values(), key=_order, reverse=True), self._likenesses), gaps)
+                gaps.append(f"the store was not searched: {error}")
+        by_uid = {entry.pattern.uid: entry for entry in reversed(matches) if may_recall(entry.pattern, to)}
+        return Recalled(ordered(sorted(by_uid.values(), key=_get_sort_key, reverse=True), self._likenesses), gaps)
 
 
-def _order(found: Similar) -> tuple[float, datetime]:
-    return round(found.share, 2), found.pattern.began
+def _get_sort_key(match: Similar) -> tuple[float, datetime]:
+    return round(match.share, 2), match.pattern.began

@@ -1,4 +1,4 @@
-"""How often each Runbook, and each agent, was right. Counted, never learnt: anybody can count it again. Pure."""
+"""Accuracy of Runbooks and agents, as reproducible counts over the records. Pure."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from incident_commander.history.record import Record
 
 RIGHT, WRONG, UNDONE, IGNORED = "right", "wrong", "undone", "ignored"
 _Z = 1.96
-"""Standard deviations within which 95 of 100 lie."""
-_EVEN = 0.5
+"""The z-score of a 95% confidence interval."""
+_MIN_SUCCESS_RATE = 0.5
 _NOT_DONE = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED})
 
 
 @dataclass(frozen=True, slots=True)
 class Standing:
-    """``undone``: taken back, by the operator or by a person. ``ignored``: it was recommended, and nobody did it."""
+    """Result counts. ``undone`` includes automatic and user undos; ``ignored`` means recommended but not applied."""
 
     name: str
     right: int = 0
@@ -30,64 +30,64 @@ class Standing:
 
     @property
     def judged(self) -> int:
-        """Times that it showed whether it was right."""
+        """The number of cases with a known result."""
         return self.right + self.wrong + self.undone
 
     @property
     def interval(self) -> tuple[float, float]:
-        """Between which shares it is right, with 95 % certainty."""
+        """The 95% confidence interval of the success rate."""
         return wilson(self.right, self.judged)
 
 
 def wilson(good: int, all_: int) -> tuple[float, float]:
-    """Wilson's interval, which is honest about small numbers: 3 of 3 may as well be a coin (0.44 to 1)."""
+    """Return the Wilson score interval, which suits small samples: 3 of 3 gives 0.44 to 1."""
     if not all_:
         return 0.0, 1.0
-    share, square = good / all_, _Z * _Z
-    middle = (share + square / (2 * all_)) / (1 + square / all_)
-    reach = _Z / (1 + square / all_) * sqrt(share * (1 - share) / all_ + square / (4 * all_ * all_))
-    return max(0.0, middle - reach), min(1.0, middle + reach)
+    ratio, square = good / all_, _Z * _Z
+    middle = (ratio + square / (2 * all_)) / (1 + square / all_)
+    margin = _Z / (1 + square / all_) * sqrt(ratio * (1 - ratio) / all_ + square / (4 * all_ * all_))
+    return max(0.0, middle - margin), min(1.0, middle + margin)
 
 
 def of_runbooks(records: Iterable[Record]) -> list[Standing]:
-    """Those that were proposed, by how often."""
-    found: defaultdict[str, Counter[str]] = defaultdict(Counter)
+    """Return the results of each proposed Runbook, most frequent first."""
+    counts: defaultdict[str, Counter[str]] = defaultdict(Counter)
     for record in records:
-        for runbook, verdict in _verdicts(record):
-            found[runbook][verdict] += 1
-    return _standings(found)
+        for runbook, verdict in _iter_results(record):
+            counts[runbook][verdict] += 1
+    return _rank_standings(counts)
 
 
 def of_agents(records: Iterable[Record]) -> list[Standing]:
-    """By their votes on plans whose effect was seen: right is who was for what helped, and against what did not."""
-    found: defaultdict[str, Counter[str]] = defaultdict(Counter)
+    """Return each agent's results. A vote is right if it approved a fix that worked or rejected one that did not."""
+    counts: defaultdict[str, Counter[str]] = defaultdict(Counter)
     for record in records:
-        verdict = dict(_verdicts(record)).get(record.runbook)
+        verdict = dict(_iter_results(record)).get(record.runbook)
         if verdict in (None, IGNORED):
             continue
         for agent in record.agreed:
-            found[agent][verdict or RIGHT] += 1
+            counts[agent][verdict or RIGHT] += 1
         for agent in record.objected:
-            found[agent][WRONG if verdict == RIGHT else RIGHT] += 1
-    return _standings(found)
+            counts[agent][WRONG if verdict == RIGHT else RIGHT] += 1
+    return _rank_standings(counts)
 
 
 def doubted(past: Iterable[Pattern]) -> dict[str, frozenset[str]]:
-    """By cause, the Runbooks that surely failed against it more often than they helped, as it was measured."""
-    seen: defaultdict[tuple[str, str], Counter[bool]] = defaultdict(Counter)
-    for one in past:
-        for runbook, good in {trial.runbook: trial.helped for trial in one.tried}.items():
-            if runbook and good is not None:
-                seen[one.cause, runbook][good] += 1
-    found: defaultdict[str, set[str]] = defaultdict(set)
-    for (cause, runbook), count in seen.items():
-        if wilson(count[True], count.total())[1] < _EVEN:
-            found[cause].add(runbook)
-    return {cause: frozenset(runbooks) for cause, runbooks in found.items()}
+    """Return, by cause, the Runbooks whose success rate is below 50% with 95% confidence."""
+    results: defaultdict[tuple[str, str], Counter[bool]] = defaultdict(Counter)
+    for pattern in past:
+        for runbook, helped in {trial.runbook: trial.helped for trial in pattern.tried}.items():
+            if runbook and helped is not None:
+                results[pattern.cause, runbook][helped] += 1
+    unreliable: defaultdict[str, set[str]] = defaultdict(set)
+    for (cause, runbook), count in results.items():
+        if wilson(count[True], count.total())[1] < _MIN_SUCCESS_RATE:
+            unreliable[cause].add(runbook)
+    return {cause: frozenset(runbooks) for cause, runbooks in unreliable.items()}
 
 
-def _verdicts(record: Record) -> Iterator[tuple[str, str]]:
-    """What became of each Runbook that was tried or recommended. Of none where nobody can tell."""
+def _iter_results(record: Record) -> Iterator[tuple[str, str]]:
+    """Yield the result of each Runbook that was applied or recommended, skipping unknown results."""
     tried = {trial.runbook or record.runbook: trial.helped for trial in record.tried}
     for runbook, good in tried.items():
         if not runbook:
@@ -105,19 +105,26 @@ def _verdicts(record: Record) -> Iterator[tuple[str, str]]:
             yield record.runbook, IGNORED
 
 
-def _standings(found: dict[str, Counter[str]]) -> list[Standing]:
-    all_ = [Standing(name, seen[RIGHT], seen[WRONG], seen[UNDONE], seen[IGNORED]) for name, seen in found.items()]
-    return sorted(all_, key=lambda one: (-one.judged - one.ignored, one.name))
+def _rank_standings(counts: dict[str, Counter[str]]) -> list[Standing]:
+    standings = [Standing(name, seen[RIGHT], seen[WRONG], seen[UNDONE], seen[IGNORED]) for name, seen in counts.items()]
+    return sorted(standings, key=lambda standing: (-standing.judged - standing.ignored, standing.name))
 
 
-HEADS = ("Right", "Wrong", "Taken back", "Not done", "Right in (95 % certain)")
+HEADS = ("Right", "Wrong", "Undone", "Not applied", "Accuracy (95% CI)")
 
 
 def in_words(standings: Iterable[Standing]) -> list[tuple[str, ...]]:
-    """Rows of a table: the name, and what ``HEADS`` say."""
-    return [(one.name, *map(str, (one.right, one.wrong, one.undone, one.ignored)), _between(one)) for one in standings]
+    """Format table rows: the name, followed by the columns in ``HEADS``."""
+    return [
+        (
+            standing.name,
+            *map(str, (standing.right, standing.wrong, standing.undone, standing.ignored)),
+            _format_interval(standing),
+        )
+        for standing in standings
+    ]
 
 
-def _between(one: Standing) -> str:
-    low, high = one.interval
-    return f"{low:.0%} to {high:.0%}" if one.judged else "not known"
+def _format_interval(standing: Standing) -> str:
+    low, high = standing.interval
+    return f"{low:.0%} to {high:.0%}" if standing.judged else "unknown"

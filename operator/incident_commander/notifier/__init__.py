@@ -1,1 +1,1 @@
-"""Brings people and other tools what concerns them, at least once and in nobody's way."""
+"""At-least-once delivery of notifications, reports and audit events, without blocking remediation."""

@@ -1,4 +1,4 @@
-"""When messages are too many for one by one."""
+"""Batching of notification bursts into digests."""
 
 from __future__ import annotations
 
@@ -10,26 +10,26 @@ from incident_commander.api.notification_policy import Digest, duration_of
 
 Key = tuple[str, str]
 """An Incident by namespace and name."""
-_MOMENT = timedelta(seconds=1)
+_IN_FLIGHT_DELAY = timedelta(seconds=1)
 
 
 class Crowd:
-    """Counts what one destination gets, and gathers what comes after too much of it."""
+    """A rate counter for one destination, which batches notifications above the digest threshold."""
 
     def __init__(self) -> None:
         self._sent: deque[datetime] = deque(maxlen=1000)
         self._waiting: set[Key] = set()
         self._until: datetime | None = None
-        self._going: set[Key] = set()
-        """Those whose common message is on its way."""
+        self._in_flight: set[Key] = set()
+        """Incidents whose digest is being sent."""
 
     def wait(self, incident: Key, digest: Digest | None, now: datetime) -> timedelta | None:
-        """How long a message about that Incident waits for others; None: it goes by itself, and counts.
+        """Return how long a notification waits for its digest, or None if it should be sent individually.
 
-        Nothing left to wait: those that ``take`` answers go together.
+        Zero means that the digest is due: call ``take`` to get its Incidents.
         """
-        if incident in self._going:
-            return _MOMENT
+        if incident in self._in_flight:
+            return _IN_FLIGHT_DELAY
         if digest is None:
             return None
         within = duration_of(digest.within)
@@ -44,12 +44,12 @@ class Crowd:
         return max(self._until - now, timedelta())
 
     def take(self) -> list[Key]:
-        """The Incidents that waited, until they are ``done``. What comes now is counted anew."""
-        found, self._until = sorted(self._waiting), None
-        self._going.update(found)
+        """Return the batched Incidents and start a new batch. They remain in flight until ``done`` is called."""
+        batch, self._until = sorted(self._waiting), None
+        self._in_flight.update(batch)
         self._waiting.clear()
-        return found
+        return batch
 
     def done(self, incidents: Collection[Key]) -> None:
-        """What came of their message is stored."""
-        self._going.difference_update(incidents)
+        """Release Incidents after the result of their digest has been stored."""
+        self._in_flight.difference_update(incidents)

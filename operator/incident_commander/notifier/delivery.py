@@ -1,4 +1,4 @@
-"""Brings one destination its messages, at least once: what it has is stored in the Incident, what it lacks follows."""
+"""At-least-once delivery of notifications to one destination, tracked in each Incident's status."""
 
 from __future__ import annotations
 
@@ -24,10 +24,10 @@ from incident_commander.notifier.patience import PATIENCE, Patience
 from incident_commander.notifier.schedule import Call, Rules, calls, digest_to_leave, record_delivery, wants_follow_up
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Destination, Notice, Telemetry
 
-_LONGEST_THREAD = 256
+_MAX_THREAD_LENGTH = 256
 _NOT_READY_SECONDS = 1.0
-_AT_ONCE = 8
-"""Incidents that are read or written at the same time for one digest."""
+_MAX_CONCURRENCY = 8
+"""The number of Incidents read or written concurrently for one digest."""
 
 _Any = TypeVar("_Any")
 
@@ -36,7 +36,7 @@ _log = structlog.get_logger("incident_commander.notifier")
 
 @dataclass(frozen=True, slots=True)
 class _Message:
-    """What goes to the destination, and what it is told with it."""
+    """An outgoing notice, its idempotency key, and the scheduled notifications that it covers."""
 
     notice: Notice
     key: str
@@ -44,7 +44,7 @@ class _Message:
 
     @property
     def since(self) -> datetime:
-        """When it was to be sent."""
+        """The time when the message was first due."""
         return min(call.since for _, call in self.about)
 
     @property
@@ -54,10 +54,10 @@ class _Message:
 
 
 class Delivery:
-    """Reconciles one Incident at a time, in a queue of its own: nobody but messages waits for a slow receiver.
+    """The reconciler of one destination. It has its own queue, so a slow receiver delays only its own messages.
 
-    After a crash between sending and recording it gets the same message again, with the same key. ``rules`` answers
-    None while they are not known.
+    After a crash between sending and recording, the message is resent with the same key. ``rules`` returns None until
+    the policies are loaded.
     """
 
     def __init__(
@@ -80,23 +80,23 @@ class Delivery:
         self._links = links
         self._history = history
         self._ledger = Ledger(name, cluster, clock)
-        self._crowd = Crowd()
+        self._batcher = Crowd()
         self._digest_pages = DigestPages(name, cluster)
         self._digest_lock = asyncio.Lock()
-        self._patience = Patience()
+        self._backoff = Patience()
 
     @property
     def problem(self) -> str:
-        """Why its messages do not arrive; empty while they do."""
-        return self._patience.problem
+        """The current delivery error, or an empty string."""
+        return self._backoff.problem
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """Send what the destination lacks, in order; answers in how many seconds to look again.
+        """Send the Incident's due notifications in order, and return the requeue delay in seconds.
 
         Raises ``ClusterError``.
         """
-        if rest := self._patience.rest(self._clock.now()):
-            return rest.total_seconds()
+        if delay := self._backoff.rest(self._clock.now()):
+            return delay.total_seconds()
         if (rules := self._rules()) is None:
             return _NOT_READY_SECONDS
         incident = await self._ledger.read(namespace, name)
@@ -105,29 +105,29 @@ class Delivery:
         try:
             incident = await self._leave_digest(rules, incident)
         except NotDelivered as error:
-            self._patience.failed(str(error), error.retry_after, self._clock.now())
-            return self._patience.rest(self._clock.now()).total_seconds()
+            self._backoff.failed(str(error), error.retry_after, self._clock.now())
+            return self._backoff.rest(self._clock.now()).total_seconds()
         while pending := calls(rules, incident, self._name, now := self._clock.now()):
             call = next((call for call in pending if call.at <= now), None)
             if call is None:
                 return (min(call.at for call in pending) - now).total_seconds()
             digest = call.digest if self._can_digest(incident) else None
-            gathered = self._crowd.wait((namespace, name), digest, now)
-            if gathered is not None:
-                return gathered.total_seconds() if gathered else await self._send_together(rules, now)
-            message = await self._message(incident, call)
-            over = await self._over(message)
+            batch_delay = self._batcher.wait((namespace, name), digest, now)
+            if batch_delay is not None:
+                return batch_delay.total_seconds() if batch_delay else await self._send_digest(rules, now)
+            message = await self._build_message(incident, call)
+            finished = await self._try_send(message)
             (incident,) = await self._store(message)
-            if not over:
-                return self._again(message)
+            if not finished:
+                return self._get_retry_delay(message)
         await self._ledger.settle(incident)
         return None
 
     def _can_digest(self, incident: Incident) -> bool:
         """Return False if the Incident has its own page or thread, which only its own messages can update."""
-        told = self._ledger.mark(incident).told
-        has_page = told.page.is_open and told.page is not PageState.DIGESTED if told.page else told.at is not None
-        return not told.thread and not has_page
+        state = self._ledger.mark(incident).told
+        has_page = state.page.is_open and state.page is not PageState.DIGESTED if state.page else state.at is not None
+        return not state.thread and not has_page
 
     async def _leave_digest(self, rules: Rules, incident: Incident) -> Incident:
         """Resolve a digest's page with its last Incident. Raises ``NotDelivered`` if that should be retried."""
@@ -150,100 +150,104 @@ class Delivery:
             if not error.final:
                 raise
         else:
-            self._patience.worked()
+            self._backoff.worked()
             self._telemetry.notified("Sent")
 
-    async def _message(self, incident: Incident, call: Call) -> _Message:
+    async def _build_message(self, incident: Incident, call: Call) -> _Message:
         key = f"{incident.metadata.uid}/{call.serial}{call.key_suffix}"
         history = self._history if call.event in FOR_PEOPLE else None
         changed = await last_changes(history, incident) if history is not None else ()
         notice = notice_of(incident, call.serial, call.event, self._clock.now(), self._links, changed)
         return _Message(notice, key, ((incident, call),))
 
-    async def _send_together(self, rules: Rules, now: datetime) -> float:
-        """One message for all that waited; answers in how many seconds to look again."""
-        waited = self._crowd.take()
+    async def _send_digest(self, rules: Rules, now: datetime) -> float:
+        """Send one digest for the batched Incidents, and return the requeue delay in seconds."""
+        batch = self._batcher.take()
         try:
-            message = await self._digest(rules, now, waited)
+            message = await self._build_digest(rules, now, batch)
             if message is None:
                 return 0.0
-            over = await self._over(message)
+            finished = await self._try_send(message)
             await self._store(message)
-            return 0.0 if over else self._again(message)
+            return 0.0 if finished else self._get_retry_delay(message)
         finally:
-            self._crowd.done(waited)
+            self._batcher.done(batch)
 
-    async def _digest(self, rules: Rules, now: datetime, waited: Sequence[tuple[str, str]]) -> _Message | None:
-        """None where nothing is left to tell."""
-        found: list[tuple[Incident, Call]] = []
-        for some in _batches(waited):
-            for incident in await asyncio.gather(*(self._ledger.read(*key) for key in some)):
+    async def _build_digest(self, rules: Rules, now: datetime, batch: Sequence[tuple[str, str]]) -> _Message | None:
+        """Build the message for a batch, or return None if no notification is still due."""
+        members: list[tuple[Incident, Call]] = []
+        for keys in _split_batches(batch):
+            for incident in await asyncio.gather(*(self._ledger.read(*key) for key in keys)):
                 due = [c for c in calls(rules, incident, self._name, now) if c.at <= now] if incident else []
-                found += [(incident, due[-1])] if incident and due and self._can_digest(incident) else []
-        if len(found) < 2:
-            return await self._message(*found[0]) if found else None
-        notice = digest_of([(incident, call.serial, call.event) for incident, call in found], now)
-        paged = [self._ledger.mark(incident).told.digest for incident, c in found if c.effect is PageState.TRIGGERED]
+                members += [(incident, due[-1])] if incident and due and self._can_digest(incident) else []
+        if len(members) < 2:
+            return await self._build_message(*members[0]) if members else None
+        notice = digest_of([(incident, call.serial, call.event) for incident, call in members], now)
+        paged = [self._ledger.mark(incident).told.digest for incident, c in members if c.effect is PageState.TRIGGERED]
         # A digest that adds no Incident repeats an open page: a new page would have no member to resolve it.
         page = paged[0] if paged and all(paged) else None
-        key = notice.uid + max(call.key_suffix for _, call in found)
-        return _Message(replace(notice, uid=page or notice.uid), key, tuple(found))
+        key = notice.uid + max(call.key_suffix for _, call in members)
+        return _Message(replace(notice, uid=page or notice.uid), key, tuple(members))
 
-    def _again(self, message: _Message) -> float:
-        """In how many seconds to try a message again."""
+    def _get_retry_delay(self, message: _Message) -> float:
+        """Return the seconds to wait before retrying a message."""
         now = self._clock.now()
-        return self._patience.again(now if message.resolves_page else message.since, now).total_seconds()
+        return self._backoff.again(now if message.resolves_page else message.since, now).total_seconds()
 
-    async def _over(self, message: _Message) -> bool:
-        """Try to send it; whether it is sent, or given up."""
-        notice, alone = message.notice, len(message.about) == 1
-        about = {"incident": f"{notice.namespace}/{notice.name}", "notice": notice.event, "destination": self._name}
-        known = self._ledger.mark(message.about[0][0]).told.thread if alone else ""
+    async def _try_send(self, message: _Message) -> bool:
+        """Try to send a message. Return True if it was delivered or permanently dropped."""
+        notice, is_single = message.notice, len(message.about) == 1
+        log_fields = {
+            "incident": f"{notice.namespace}/{notice.name}",
+            "notice": notice.event,
+            "destination": self._name,
+        }
+        known_thread = self._ledger.mark(message.about[0][0]).told.thread if is_single else ""
         try:
-            thread = await self._destination.send(notice, message.key, known)
+            thread = await self._destination.send(notice, message.key, known_thread)
         except NotDelivered as error:
-            return await self._failed(message, error, about)
-        self._patience.worked()
+            return await self._handle_failure(message, error, log_fields)
+        self._backoff.worked()
         now = self._clock.now()
         self._telemetry.notified("Sent")
         self._telemetry.delivered(self._name, (now - message.since).total_seconds())
-        _log.info("A message was sent", **about)
+        _log.info("A message was sent", **log_fields)
         for incident, call in message.about:
-            told = record_delivery(incident, self._ledger.mark(incident).told, call, now)
-            if alone and len(thread) <= _LONGEST_THREAD:
-                told = told.model_copy(update={"thread": thread})
-            elif not alone and call.effect is PageState.TRIGGERED:
-                told = told.model_copy(update={"page": PageState.DIGESTED, "digest": told.digest or notice.uid})
-            self._ledger.remember(incident, Mark(call.serial, told))
+            state = record_delivery(incident, self._ledger.mark(incident).told, call, now)
+            if is_single and len(thread) <= _MAX_THREAD_LENGTH:
+                state = state.model_copy(update={"thread": thread})
+            elif not is_single and call.effect is PageState.TRIGGERED:
+                state = state.model_copy(update={"page": PageState.DIGESTED, "digest": state.digest or notice.uid})
+            self._ledger.remember(incident, Mark(call.serial, state))
         return True
 
-    async def _failed(self, message: _Message, error: NotDelivered, about: dict[str, str]) -> bool:
+    async def _handle_failure(self, message: _Message, error: NotDelivered, log_fields: dict[str, str]) -> bool:
         now = self._clock.now()
         given_up = error.final or (now - message.since > PATIENCE and not message.resolves_page)
         if error.final:
-            self._patience.problem = str(error)
-        if not (error.final or self._patience.failed(str(error), error.retry_after, now) or given_up):
+            self._backoff.problem = str(error)
+        if not (error.final or self._backoff.failed(str(error), error.retry_after, now) or given_up):
             return False
         self._telemetry.notified("Failed" if error.final or not given_up else "Dropped")
         self._telemetry.undelivered(self._name)
-        _log.error("A message could not be sent", problem=str(error), given_up=given_up, **about)
+        _log.error("A message could not be sent", problem=str(error), given_up=given_up, **log_fields)
         for incident, call in message.about:
             mark = self._ledger.mark(incident)
             if mark.told.missed != call.serial:
                 await self._ledger.complain(incident, call.serial, str(error))
             if given_up or mark.told.missed != call.serial:
-                told = record_delivery(incident, mark.told, call, now) if given_up else mark.told
-                missed = told.model_copy(update={"missed": call.serial})
+                state = record_delivery(incident, mark.told, call, now) if given_up else mark.told
+                missed = state.model_copy(update={"missed": call.serial})
                 self._ledger.remember(incident, Mark(call.serial if given_up else mark.serial, missed))
         return given_up
 
     async def _store(self, message: _Message) -> list[Incident]:
-        """What came of it."""
+        """Persist the delivery state of the message's Incidents, and return them updated."""
         stored: list[Incident] = []
-        for some in _batches(message.about):
-            stored += await asyncio.gather(*(self._ledger.store(incident) for incident, _ in some))
+        for batch in _split_batches(message.about):
+            stored += await asyncio.gather(*(self._ledger.store(incident) for incident, _ in batch))
         return stored
 
 
-def _batches(of: Sequence[_Any]) -> Iterator[Sequence[_Any]]:
-    return (of[start : start + _AT_ONCE] for start in range(0, len(of), _AT_ONCE))
+def _split_batches(items: Sequence[_Any]) -> Iterator[Sequence[_Any]]:
+    return (items[start : start + _MAX_CONCURRENCY] for start in range(0, len(items), _MAX_CONCURRENCY))

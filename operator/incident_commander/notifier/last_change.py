@@ -1,4 +1,4 @@
-"""What was changed last before an Incident began: the first thing that people ask."""
+"""The most recent changes before an Incident, for its notifications."""
 
 from __future__ import annotations
 
@@ -19,11 +19,11 @@ from incident_commander.history.words.text import span
 from incident_commander.ports import ChangeHistory
 
 _SECONDS = 1.0
-"""A message does not wait any longer for it."""
+"""The longest that reading the change journal may delay a notification."""
 _TOLD = ("Changed", "Restarted")
-_NOBODY = ("", "unknown")
-"""As the API server names a client that does not say what it is."""
-_SAID_ONLY = frozenset({"annotations", "labels"})
+_ANONYMOUS_MANAGERS = ("", "unknown")
+"""Field manager names of clients that do not identify themselves."""
+_METADATA_FIELDS = frozenset({"annotations", "labels"})
 
 
 async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str, ...]:
@@ -33,29 +33,34 @@ async def last_changes(history: ChangeHistory, incident: Incident) -> tuple[str,
         return ()
     try:
         async with asyncio.timeout(_SECONDS):
-            found = await changed_before(history, incident)
+            edits = await changed_before(history, incident)
     except (ClusterError, TimeoutError):
         return ()
-    return tuple(told(select_related_edits(found, incident), str(incident.spec.target_ref), began))
+    return tuple(told(select_related_edits(edits, incident), str(incident.spec.target_ref), began))
 
 
 def told(found: Sequence[Edited], ref: str, began: datetime) -> Iterator[str]:
-    """``image 1.4 → 1.5, by kubectl edit 2 min before the first alert``; one of the target, one of others. Pure."""
+    """Describe at most one edit of the target and one of another object.
+
+    For example: ``image 1.4 → 1.5, by kubectl edit 2 min before the first alert``.
+    """
     edits = [edit for edit in found if edit.what in _TOLD]
-    for own in (True, False):
-        if (edit := next((edit for edit in edits if (edit.ref == ref) is own), None)) is not None:
-            yield f"{'' if own else f'{edit.version.kind.kind} {edit.version.name}: '}{_in_words(edit, began)}"
+    for is_target in (True, False):
+        if (edit := next((edit for edit in edits if (edit.ref == ref) is is_target), None)) is not None:
+            yield (
+                f"{'' if is_target else f'{edit.version.kind.kind} {edit.version.name}: '}{_describe_edit(edit, began)}"
+            )
 
 
-def _in_words(edit: Edited, began: datetime) -> str:
-    by = f"{edit.by} " if edit.version.by not in _NOBODY else ""
+def _describe_edit(edit: Edited, began: datetime) -> str:
+    by = f"{edit.by} " if edit.version.by not in _ANONYMOUS_MANAGERS else ""
     before = began - edit.version.at
     when = f"{span(before)} before the first alert" if before.total_seconds() >= 0 else "after the first alert"
-    fields = [one.mask_values() for one in edit.differences if not _SAID_ONLY & {*one.path.split(".")}]
-    changes = [Change(one.path, _json(one.before), _json(one.after)) for one in fields]
-    what = "restarted" if edit.what == "Restarted" else in_words(changes) if changes else "its labels or annotations"
-    return f"{what}, {by}{when}"
+    fields = [field.mask_values() for field in edit.differences if not _METADATA_FIELDS & {*field.path.split(".")}]
+    changes = [Change(field.path, _to_json(field.before), _to_json(field.after)) for field in fields]
+    summary = "restarted" if edit.what == "Restarted" else in_words(changes) if changes else "its labels or annotations"
+    return f"{summary}, {by}{when}"
 
 
-def _json(value: object) -> str | None:
+def _to_json(value: object) -> str | None:
     return json.dumps(value, ensure_ascii=False) if value is not None else None

@@ -1,4 +1,4 @@
-"""What one destination has been told, as the Incidents store it."""
+"""One destination's delivery state, stored in the status of each Incident."""
 
 from __future__ import annotations
 
@@ -19,24 +19,24 @@ from incident_commander.ports import Clock, Cluster, Object, PatchType
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """Up to which entry of the timeline it has the story, and what it knows since."""
+    """A delivery cursor: the last timeline entry handled, and the destination's thread and page state."""
 
     serial: int
     told: Told
 
 
 class Ledger:
-    """Nobody else writes these marks. What could not be stored is remembered, and stored with the next look."""
+    """The writer of a destination's cursors. A cursor that fails to persist is retried on the next reconcile."""
 
     def __init__(self, destination: str, cluster: Cluster, clock: Clock) -> None:
         self._destination = destination
         self._cluster = cluster
         self._clock = clock
         self._unstored: dict[str, Mark] = {}
-        """By the Incident's UID."""
+        """Cursors not yet persisted, by Incident UID."""
 
     async def read(self, namespace: str, name: str) -> Incident | None:
-        """The Incident with the marks as they are; None where there is none. Raises ``ClusterError``."""
+        """Read an Incident and persist its pending cursor; return None if it is gone. Raises ``ClusterError``."""
         try:
             incident = Incident.model_validate(await self._cluster.get(kinds.INCIDENT, namespace, name))
         except (NotFound, ValidationError):
@@ -44,43 +44,43 @@ class Ledger:
         return await self.store(incident)
 
     def mark(self, incident: Incident) -> Mark:
-        """What is stored."""
+        """Return the cursor stored in the Incident."""
         status = incident.status
         return Mark(status.delivered.get(self._destination, 0), status.told.get(self._destination, Told()))
 
     def remember(self, incident: Incident, mark: Mark) -> None:
-        """Note what is to be stored."""
+        """Buffer a cursor for the next ``store``."""
         serial = max(mark.serial, self.mark(incident).serial)
         self._unstored[incident.metadata.uid] = Mark(serial, mark.told)
 
     async def store(self, incident: Incident) -> Incident:
-        """Store what was noted; answers the Incident with it. Raises ``ClusterError``."""
+        """Persist the buffered cursor, and return the updated Incident. Raises ``ClusterError``."""
         mark = self._unstored.get(incident.metadata.uid)
         if mark is None:
             return incident
-        told = {"missed": None, "digest": None, **mark.told.to_json()}
+        state = {"missed": None, "digest": None, **mark.told.to_json()}
         with contextlib.suppress(NotFound):
             await self._patch(
-                incident, {"delivered": {self._destination: mark.serial}, "told": {self._destination: told}}
+                incident, {"delivered": {self._destination: mark.serial}, "told": {self._destination: state}}
             )
         self._unstored.pop(incident.metadata.uid, None)
         status = incident.status
-        marks = {
+        update = {
             "delivered": status.delivered | {self._destination: mark.serial},
             "told": status.told | {self._destination: mark.told},
         }
-        return incident.model_copy(update={"status": status.model_copy(update=marks)})
+        return incident.model_copy(update={"status": status.model_copy(update=update)})
 
     async def settle(self, incident: Incident) -> None:
-        """Nothing of it is left for that destination. Raises ``ClusterError``."""
+        """Advance the cursor to the end of the timeline when nothing is left to send. Raises ``ClusterError``."""
         last = last_serial(incident.status.timeline)
         if self.mark(incident).serial < last:
-            with contextlib.suppress(Conflict, NotFound):  # whatever has happened meanwhile is looked at anyway
+            with contextlib.suppress(Conflict, NotFound):  # A concurrent change triggers another reconcile.
                 await self._patch(incident, {"delivered": {self._destination: last}}, unchanged=True)
 
     async def complain(self, incident: Incident, serial: int, problem: str) -> None:
-        """Post an Event that it could not be told of that entry. A courtesy: its status says so, too."""
-        message = f"destination {self._destination} was not told: {problem}"
+        """Post a best-effort Event about a failed delivery. The status also records the failure."""
+        message = f"delivery to destination {self._destination} failed: {problem}"
         key, now = f"{serial}/{self._destination}", self._clock.now()
         body = event(incident, Reason.NOT_DELIVERED, message, key=key, now=now, warning=True)
         with contextlib.suppress(ClusterError):

@@ -1,4 +1,4 @@
-"""Addresses that a message leads to. They come from the settings alone: a link in an alert's text stays text. Pure."""
+"""Links in notifications. They come only from the settings, never from alert text. Pure."""
 
 from __future__ import annotations
 
@@ -9,15 +9,15 @@ from urllib.parse import quote
 from incident_commander.api.incident import Incident
 
 PLACES = ("namespace", "name", "kind", "target", "alert", "runbook")
-"""What may stand in an address, in braces."""
-_PLACE = re.compile(r"\{(\w+)\}")
+"""The placeholders allowed in a URL template."""
+_PLACEHOLDER = re.compile(r"\{(\w+)\}")
 
 
 def links_of(incident: Incident, addresses: Mapping[str, str]) -> tuple[tuple[str, str], ...]:
-    """By their names, filled in. One that needs what is not known is left out."""
+    """Expand the URL templates into pairs of name and URL, skipping any with a placeholder that has no value."""
     status = incident.status
     kind, _, target = status.target.partition("/")
-    known = {
+    values = {
         "namespace": incident.metadata.namespace or "",
         "name": incident.metadata.name,
         "kind": kind,
@@ -26,12 +26,12 @@ def links_of(incident: Incident, addresses: Mapping[str, str]) -> tuple[tuple[st
         "runbook": status.plan.runbook if status.plan is not None else "",
     }
     return tuple(
-        (name, _PLACE.sub(lambda place: quote(known.get(place[1], ""), safe=""), address))
+        (name, _PLACEHOLDER.sub(lambda field: quote(values.get(field[1], ""), safe=""), address))
         for name, address in addresses.items()
-        if all(known.get(place) for place in _PLACE.findall(address))
+        if all(values.get(field) for field in _PLACEHOLDER.findall(address))
     )
 
 
 def wrong_places(address: str) -> list[str]:
-    """What stands in braces and has no meaning."""
-    return [place for place in _PLACE.findall(address) if place not in PLACES]
+    """Return the unknown placeholders in a URL template."""
+    return [name for name in _PLACEHOLDER.findall(address) if name not in PLACES]

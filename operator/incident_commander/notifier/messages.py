@@ -1,4 +1,4 @@
-"""What a message says, for somebody who was asleep: what is wrong, what is wanted, and why. Pure."""
+"""The content of notifications: the problem, its cause and the next step. Pure."""
 
 from __future__ import annotations
 
@@ -33,17 +33,17 @@ from incident_commander.notifier.pages import RECOVERED, REMINDER, SILENCED, USE
 from incident_commander.ports import Notice
 from incident_commander.views.blockers import list_blocking_reasons
 
-_EVIDENCE, _CHANGES, _LONGEST = 2, 3, 160
-_NAMED = 8
-"""Incidents that a digest names."""
-_OPEN = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER)
-"""Events about a plan of which who agreed with it still matters."""
-_TELLING = (CitationKind.LOG, CitationKind.EVENT, CitationKind.METRIC, CitationKind.ALERT)
-"""What people understand at a glance; a field of an object comes after these."""
-_BECAME = {
-    StepOutcome.APPLIED: "(done) ",
-    StepOutcome.UNDONE: "(tried, and undone) ",
-    StepOutcome.REFUSED: "(not done) ",
+_MAX_EVIDENCE_LINES, _MAX_CHANGE_LINES, _MAX_TEXT_LENGTH = 2, 3, 160
+_MAX_DIGEST_LINES = 8
+"""The number of Incidents listed in a digest."""
+_OPEN_PLAN_EVENTS = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER)
+"""Events for which the votes on the plan are still relevant."""
+_PREFERRED_EVIDENCE = (CitationKind.LOG, CitationKind.EVENT, CitationKind.METRIC, CitationKind.ALERT)
+"""The kinds of evidence that are easiest to read, best first. Object fields are the fallback."""
+_ATTEMPT_PREFIXES = {
+    StepOutcome.APPLIED: "(applied) ",
+    StepOutcome.UNDONE: "(applied, then undone) ",
+    StepOutcome.REFUSED: "(not applied) ",
     StepOutcome.FAILED: "(failed) ",
 }
 
@@ -56,24 +56,24 @@ def notice_of(
     links: Mapping[str, str] = MappingProxyType({}),
     changed: tuple[str, ...] = (),
 ) -> Notice:
-    """About an entry of its timeline. What comes late says what was true then. ``links``: addresses by name.
+    """Build the notice for a timeline entry. A delayed notice describes the state at the time of the entry.
 
-    ``changed``: see ``last_changes``.
+    ``links`` holds URL templates by name, and ``changed`` comes from ``last_changes``.
     """
     meta, status, plan = incident.metadata, incident.status, incident.status.plan
     entry = next(entry for entry in status.timeline if entry.serial == serial)
-    still = next((e for e in reversed(status.timeline) if e.phase is not None), None) == entry
-    asked = status.approval.expires_at if status.approval is not None and still else None
-    act_by = asked if entry.phase is Phase.AWAITING_APPROVAL else None
-    message = _verdict(incident, entry, strip_rejected_plans(status.message if still else entry.message))
+    is_current = next((e for e in reversed(status.timeline) if e.phase is not None), None) == entry
+    expires_at = status.approval.expires_at if status.approval is not None and is_current else None
+    act_by = expires_at if entry.phase is Phase.AWAITING_APPROVAL else None
+    message = _build_message(incident, entry, strip_rejected_plans(status.message if is_current else entry.message))
     problem, at = status.problem or Problem(), entry.at
     if event == RECOVERED:
         message, at = problem.message, problem.recovered_at or now
     elif event == SILENCED:
         message, at = "All firing alerts are silenced in Alertmanager; paging is paused.", problem.silenced_since or now
-    said = _plan(incident, plan) if plan is not None and event != Event.OPENED else ""
-    why = said if event not in (Event.ENDED, Event.UNDONE, RECOVERED) else ""
-    explained = bool(why) or event == Event.ESCALATED
+    plan_text = _describe_plan(incident, plan) if plan is not None and event != Event.OPENED else ""
+    open_plan = plan_text if event not in (Event.ENDED, Event.UNDONE, RECOVERED) else ""
+    needs_evidence = bool(open_plan) or event == Event.ESCALATED
     notice = Notice(
         event=event,
         namespace=meta.namespace or "",
@@ -86,26 +86,30 @@ def notice_of(
         alert=status.alert,
         cause=status.cause,
         message=message,
-        plan=said,
+        plan=plan_text,
         plan_digest=plan.digest if plan is not None else "",
         policy=status.policy,
         at=at,
         act_by=act_by,
-        wanted=_wanted(incident, entry, event, act_by, now),
-        evidence=tuple(_evidence(incident, f"{message} {said}")) if explained else (),
-        changes=tuple(_changes(plan, said)) if plan is not None and why else (),
+        wanted=_describe_next_step(incident, entry, event, act_by, now),
+        evidence=tuple(_select_evidence(incident, f"{message} {plan_text}")) if needs_evidence else (),
+        changes=tuple(_list_other_changes(plan, plan_text)) if plan is not None and open_plan else (),
         changed=changed,
-        votes=votes_in_words(status.consensus) if why and status.consensus.members and event in _OPEN else "",
-        impact=_impact(status.impact) or (_standing(incident) if explained else "") if still else "",
-        blast_radius=describe_blast_radius(plan) if why else "",
+        votes=votes_in_words(status.consensus)
+        if open_plan and status.consensus.members and event in _OPEN_PLAN_EVENTS
+        else "",
+        impact=_describe_impact(status.impact) or (_describe_readiness(incident) if needs_evidence else "")
+        if is_current
+        else "",
+        blast_radius=describe_blast_radius(plan) if open_plan else "",
         links=links_of(incident, links),
-        decisions=tuple(_decisions(incident, act_by)) if still and event != RECOVERED else (),
+        decisions=tuple(_list_decisions(incident, act_by)) if is_current and event != RECOVERED else (),
     )
     return redact_for_audience(notice, incident)
 
 
 def digest_of(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Notice:
-    """One message for several Incidents, each with the entry and the event that it is told for."""
+    """Build one notice for several Incidents, each given with its timeline serial and event."""
     notices = [notice_of(incident, serial, event, now) for incident, serial, event in about]
     notices.sort(key=lambda notice: (list(Severity).index(Severity(notice.severity)), notice.at))
     events = Counter(notice.event for notice in notices)
@@ -114,7 +118,7 @@ def digest_of(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Noti
         f"{n.severity} {n.namespace}/{n.name}: {', '.join(filter(None, (n.event, n.cause or n.alert, n.target)))}"
         for n in notices
     ]
-    more = [f"and {len(lines) - _NAMED} more"] if len(lines) > _NAMED else []
+    more = [f"and {len(lines) - _MAX_DIGEST_LINES} more"] if len(lines) > _MAX_DIGEST_LINES else []
     effects = {
         page_effect(event, entry)
         for incident, serial, event in about
@@ -138,9 +142,9 @@ def digest_of(about: Sequence[tuple[Incident, int, str]], now: datetime) -> Noti
         plan_digest="",
         policy="",
         at=now,
-        wanted="They came at once: look for what they have in common first." if pages else "",
+        wanted="These Incidents occurred together: check for a common cause first." if pages else "",
         informational=not pages,
-        evidence=(*lines[:_NAMED], *more),
+        evidence=(*lines[:_MAX_DIGEST_LINES], *more),
     )
 
 
@@ -165,61 +169,75 @@ def digest_recovery(digest: str, now: datetime) -> Notice:
     )
 
 
-def _verdict(incident: Incident, entry: TimelineEntry, said: str) -> str:
-    """The cause, as far as it is known; of an end first what became of it."""
+def _build_message(incident: Incident, entry: TimelineEntry, message: str) -> str:
+    """Return the notice's main text: the cause if it is known, preceded by the result for a closed Incident."""
     if entry.phase is Phase.DIAGNOSING:
         alerts = [alert.annotations for alert in incident.spec.alerts]
-        return next((told[key] for told in alerts for key in ("summary", "description") if told.get(key)), said)
+        return next(
+            (annotations[key] for annotations in alerts for key in ("summary", "description") if annotations.get(key)),
+            message,
+        )
     cause = incident.status.hypotheses[0].summary if incident.status.hypotheses else ""
     if entry.outcome is Outcome.INCONCLUSIVE or entry.reason == Reason.SHARED_FIX:
-        return said
+        return message
     if (
         entry.outcome is not None
         and entry.outcome not in (Outcome.RECOMMENDED, Outcome.ESCALATED)
         and entry.phase is not Phase.ESCALATED
     ):
         if entry.outcome in (Outcome.SELF_HEALED, Outcome.REJECTED) and _has_written(incident):
-            return said
+            return message
         result = OUTCOMES[entry.outcome].describe(changed=_has_written(incident))
-        return " ".join(filter(None, [f"{result}.", cause and f"It was: {cause}"]))
+        return " ".join(filter(None, [f"{result}.", cause and f"Cause: {cause}"]))
     if entry.phase is Phase.ESCALATED:
-        return f"{said}. It is: {cause}" if cause and cause not in said and entry.outcome is Outcome.EXPIRED else said
-    return said if entry.phase is None else cause or said
+        return (
+            f"{message}. Cause: {cause}"
+            if cause and cause not in message and entry.outcome is Outcome.EXPIRED
+            else message
+        )
+    return message if entry.phase is None else cause or message
 
 
 def _has_written(incident: Incident) -> bool:
     return any(attempt.steps and wrote(attempt) for attempt in incident.status.execution.attempts)
 
 
-def _wanted(incident: Incident, entry: TimelineEntry, event: str, act_by: datetime | None, now: datetime) -> str:
-    """What is wanted of people, or what happens next without them."""
+def _describe_next_step(
+    incident: Incident, entry: TimelineEntry, event: str, act_by: datetime | None, now: datetime
+) -> str:
+    """Describe what on-call must do, or what the operator does next."""
     if event == RECOVERED:
         return ""
     if entry.phase is Phase.CLOSED and entry.outcome in USER_DECISIONS:
         return "No further automatic remediation will be attempted. Open pages resolve when the workload recovers."
     claim, plan = incident.spec.claim, incident.status.plan
-    waits = f"Nobody has answered for {duration(now - entry.at)}. " if event == REMINDER and claim is None else ""
+    reminder = f"No response for {duration(now - entry.at)}. " if event == REMINDER and claim is None else ""
     if claim is not None and (event == Event.CLAIMED or act_by or entry.phase is Phase.ESCALATED):
-        return f"{claim.by} has taken it over; the operator changes nothing."
+        return f"Claimed by {claim.by}; automatic remediation is paused."
     if act_by is not None:
         caution = f" Caution: {plan.approval_reason}." if plan is not None and plan.approval_reason else ""
-        return f"{waits}Approve or reject until {act_by:%H:%M} UTC; after that nothing is done.{caution}"
+        return f"{reminder}Approve or reject by {act_by:%H:%M} UTC, or the plan expires.{caution}"
     if entry.phase is Phase.ROLLING_BACK:
-        return "What was changed could not be taken back in time: look at it."
+        return "The fix could not be undone in time. Check the target and revert the change manually."
     if entry.phase is Phase.ESCALATED:
         if entry.outcome is not Outcome.EXPIRED or not incident.status.target:
-            return f"{waits}It is yours: nothing more is done by itself.{_describe_tripped_breaker(incident)}"
-        again = f"kubectl incident trigger {incident.status.target} -n {incident.metadata.namespace}"
-        return f"{waits}It is yours: carry the plan out{_typed(plan)}, or be asked again by `{again}`."
+            return (
+                f"{reminder}Manual action required. No further automatic remediation will be "
+                f"attempted.{_describe_tripped_breaker(incident)}"
+            )
+        trigger = f"kubectl incident trigger {incident.status.target} -n {incident.metadata.namespace}"
+        return f"{reminder}Apply the plan manually{_format_manual_fix(plan)}, or request a new one with `{trigger}`."
     if entry.phase is Phase.RESOLVED:
         return describe_outdated_releases(incident)
     if event == Event.RECOMMENDED:
-        return f"Nothing was changed: carry the plan out{_typed(plan)}, or mend it otherwise."
+        return (
+            f"Nothing was changed. Apply the plan manually{_format_manual_fix(plan)}, or fix the problem another way."
+        )
     if event == Event.ACTING and plan is not None:
-        measured = f"measured for {duration(timedelta(seconds=plan.verification.window_seconds))}"
-        undone = ", and undone again if it does not help" if all(step.undo.possible for step in plan.steps) else ""
-        return f"No action needed: the fix is applied now, then {measured}{undone}."
-    return "Nothing yet: its cause is being looked for." if event == Event.OPENED else ""
+        verification = f"verified for {duration(timedelta(seconds=plan.verification.window_seconds))}"
+        undone = ", and undone if it does not help" if all(step.undo.possible for step in plan.steps) else ""
+        return f"No action needed: the fix is applied now, then {verification}{undone}."
+    return "No action needed yet: diagnosis is in progress." if event == Event.OPENED else ""
 
 
 def _describe_tripped_breaker(incident: Incident) -> str:
@@ -231,74 +249,87 @@ def _describe_tripped_breaker(incident: Incident) -> str:
     return f" A circuit breaker blocked the fix. To reset it: kubectl incident breaker reset{scope} --reason ..."
 
 
-def _typed(plan: Plan | None) -> str:
-    """`` (`kubectl rollout undo ...`)``; nothing where that is too long for a message."""
-    typed = in_a_sentence(plan) if plan is not None else ""
-    return f" ({typed})" if 0 < len(typed) <= _LONGEST else ""
+def _format_manual_fix(plan: Plan | None) -> str:
+    """Return the plan's kubectl commands in parentheses, or an empty string if they are too long."""
+    commands = in_a_sentence(plan) if plan is not None else ""
+    return f" ({commands})" if 0 < len(commands) <= _MAX_TEXT_LENGTH else ""
 
 
-def _plan(incident: Incident, plan: Plan) -> str:
-    """With what became of it. Nothing for a plan that only asks people."""
+def _describe_plan(incident: Incident, plan: Plan) -> str:
+    """Describe the plan's steps and execution status. Return an empty string if it only escalates."""
     steps = "; ".join(step_in_words(step) for step in plan.steps if step.action is not ActionName.ESCALATE)
-    tried = [one for one in incident.status.execution.attempts if one.plan_digest == plan.digest]
-    became = _BECAME.get(tried[-1].outcome, "") if tried else ""
-    return f"{became}{steps}" if steps else ""
+    attempts = [attempt for attempt in incident.status.execution.attempts if attempt.plan_digest == plan.digest]
+    prefix = _ATTEMPT_PREFIXES.get(attempts[-1].outcome, "") if attempts else ""
+    return f"{prefix}{steps}" if steps else ""
 
 
-def _changes(plan: Plan, said: str) -> Iterator[str]:
-    """Fields of which the plan's words do not tell."""
-    found = [change for step in plan.steps for change in changes(step.operations, step.pre_image)]
-    told = [in_words([change]) for change in found if ANNOTATION_RESTARTED_AT not in f"{change.path}{change.after}"]
-    yield from [text for text in told if text not in said][:_CHANGES]
+def _list_other_changes(plan: Plan, plan_text: str) -> Iterator[str]:
+    """Yield the changed fields that the plan's description does not already mention."""
+    diff = [change for step in plan.steps for change in changes(step.operations, step.pre_image)]
+    descriptions = [
+        in_words([change]) for change in diff if ANNOTATION_RESTARTED_AT not in f"{change.path}{change.after}"
+    ]
+    yield from [text for text in descriptions if text not in plan_text][:_MAX_CHANGE_LINES]
 
 
-def _impact(found: Impact | None) -> str:
-    """What it cost so far, as far as that is known."""
-    measured = found is not None and found.minutes is not None and found.minutes.is_measured
-    minutes = "felt for {}" if measured else "lasted {}, user impact not measured"
+def _describe_impact(impact: Impact | None) -> str:
+    """Summarise the known impact so far."""
+    measured = impact is not None and impact.minutes is not None and impact.minutes.is_measured
+    minutes = "users affected for {}" if measured else "lasted {}, user impact not measured"
     parts = ((minutes, "minutes"), ("{} of requests failed", "failed"), ("{}", "users"), ("about {}", "money"))
-    figures = [(said, getattr(found, part, None)) for said, part in parts]
-    return "; ".join(said.format(f"{one.value} {one.unit}") for said, one in figures if one is not None)
+    estimates = [(template, getattr(impact, part, None)) for template, part in parts]
+    return "; ".join(
+        template.format(f"{estimate.value} {estimate.unit}") for template, estimate in estimates if estimate is not None
+    )
 
 
-def _standing(incident: Incident) -> str:
-    """How much of the workload was there when its cause was found, which says how much it hurries."""
+def _describe_readiness(incident: Incident) -> str:
+    """Report how many pods were ready at diagnosis, as an indication of urgency."""
     if not incident.status.hypotheses or incident.status.execution.attempts:
         return ""
     facts = incident.status.hypotheses[0].facts
-    ready, wanted = facts.get("readyReplicas"), facts.get("desiredReplicas")
-    return f"{ready} of {wanted} pods were ready" if ready and wanted else ""
+    ready, desired = facts.get("readyReplicas"), facts.get("desiredReplicas")
+    return f"{ready} of {desired} pods were ready" if ready and desired else ""
 
 
-def _evidence(incident: Incident, said: str) -> Iterator[str]:
-    """What shows the likeliest cause, but for what is said already. Fields of objects only where nothing else does."""
+def _select_evidence(incident: Incident, message: str) -> Iterator[str]:
+    """Yield evidence for the top hypothesis that the message does not already contain."""
     best = incident.status.hypotheses[0] if incident.status.hypotheses else None
-    cited: Sequence[Citation] = best.evidence if best is not None else ()
+    citations: Sequence[Citation] = best.evidence if best is not None else ()
     if best is not None and (users := best.facts.get("usedBy")):
         yield f"Used by {users}"
-    new = {one.value: one for one in cited if _speaks(one.value) and one.value.split(":")[-1] not in said}
-    telling = sorted((one for one in new.values() if one.kind in _TELLING), key=lambda one: _TELLING.index(one.kind))
-    for citation in (telling or [*new.values()])[:_EVIDENCE]:
-        yield f"{_ends(' '.join(citation.value.split()))} ({where(citation)})"
+    new = {
+        item.value: item
+        for item in citations
+        if _is_informative(item.value) and item.value.split(":")[-1] not in message
+    }
+    preferred = sorted(
+        (item for item in new.values() if item.kind in _PREFERRED_EVIDENCE),
+        key=lambda item: _PREFERRED_EVIDENCE.index(item.kind),
+    )
+    for citation in (preferred or [*new.values()])[:_MAX_EVIDENCE_LINES]:
+        yield f"{_truncate_middle(' '.join(citation.value.split()))} ({where(citation)})"
 
 
-def _speaks(value: str) -> bool:
-    """A number or a time of some field says nothing to who does not know the field."""
+def _is_informative(value: str) -> bool:
+    """Return False for a bare number or timestamp, which means nothing without its field."""
     return not value.isdigit() and parse_moment(value) is None
 
 
-def _ends(text: str) -> str:
-    """Its beginning and its end: what an error is about, and, of errors within errors, the first one."""
-    return text if len(text) <= _LONGEST else f"{text[: _LONGEST // 2]}…{text[-_LONGEST // 2 :]}"
+def _truncate_middle(text: str) -> str:
+    """Truncate the middle of an error, keeping its subject at the start and its root cause at the end."""
+    return (
+        text if len(text) <= _MAX_TEXT_LENGTH else f"{text[: _MAX_TEXT_LENGTH // 2]}…{text[-_MAX_TEXT_LENGTH // 2 :]}"
+    )
 
 
-def _decisions(incident: Incident, act_by: datetime | None) -> Iterator[str]:
-    """What a person can decide now."""
+def _list_decisions(incident: Incident, act_by: datetime | None) -> Iterator[str]:
+    """Yield the decisions to offer as buttons or commands."""
     attempts, undo = incident.status.execution.attempts, incident.spec.undo
     if act_by is not None:
         yield from ("Approve", "Reject")
-    stands = attempts[-1].steps if attempts and attempts[-1].outcome is StepOutcome.APPLIED else []
-    if undo is None and any(step.undo_possible for step in stands):
+    applied_steps = attempts[-1].steps if attempts and attempts[-1].outcome is StepOutcome.APPLIED else []
+    if undo is None and any(step.undo_possible for step in applied_steps):
         yield "Undo"
     if incident.spec.claim is not None and incident.status.phase not in (Phase.RESOLVED, Phase.CLOSED):
         yield "Release"

@@ -1,46 +1,46 @@
-"""How long a destination that fails is left alone, with all that waits for it."""
+"""Retry backoff for a failing destination."""
 
 from __future__ import annotations
 
 from datetime import datetime, timedelta
 
 PATIENCE = timedelta(hours=1)
-"""How old a message may become; then it is given up with the next try that fails."""
+"""A message older than this is dropped after its next failed attempt."""
 TRIES = 3
-"""Tries in a row that may fail before it counts: a receiver that restarts is no trouble."""
-_FIRST, _LONGEST = timedelta(seconds=1), timedelta(minutes=1)
+"""Consecutive failures before a problem is reported, so that a receiver's restart is tolerated."""
+_MIN_BACKOFF, _MAX_BACKOFF = timedelta(seconds=1), timedelta(minutes=1)
 
 
 class Patience:
-    """Grows with each failure in a row."""
+    """Exponential backoff shared by all messages to one destination."""
 
     def __init__(self) -> None:
         self.problem = ""
-        """Why messages do not arrive; empty while they do."""
+        """The current delivery error, or an empty string."""
         self._failures = 0
         self._until: datetime | None = None
 
     def rest(self, now: datetime) -> timedelta:
-        """For how long more it is left alone."""
+        """Return the remaining backoff."""
         return max(self._until - now, timedelta()) if self._until is not None else timedelta()
 
     def again(self, since: datetime, now: datetime) -> timedelta:
-        """When to try a message again that has been waiting since then.
+        """Return the retry delay for a message that has been due since ``since``.
 
-        The older it is the longer it waits: one that is never taken holds up the others ever less.
+        Older messages wait longer, so that one that always fails does not keep blocking the others.
         """
-        return max(self.rest(now), min(now - since, _LONGEST))
+        return max(self.rest(now), min(now - since, _MAX_BACKOFF))
 
     def failed(self, problem: str, retry_after: float, now: datetime) -> bool:
-        """A try failed; whether that is trouble by now. Of several tries at the same time the first one counts."""
+        """Record a failure, and return True if it should be reported. Concurrent failures count once."""
         if not self.rest(now):
             self._failures += 1
-            pause = min(_FIRST * 2 ** min(self._failures - 1, 16), _LONGEST)
+            pause = min(_MIN_BACKOFF * 2 ** min(self._failures - 1, 16), _MAX_BACKOFF)
             self._until = now + max(pause, min(timedelta(seconds=min(retry_after, 1e6)), PATIENCE))
-        trouble = self._failures >= TRIES
-        self.problem = problem if trouble else ""
-        return trouble
+        is_persistent = self._failures >= TRIES
+        self.problem = problem if is_persistent else ""
+        return is_persistent
 
     def worked(self) -> None:
-        """It took a message."""
+        """Reset the failure count after a successful delivery."""
         self._failures, self.problem = 0, ""

@@ -1,4 +1,4 @@
-"""The NotificationPolicies in force: read now and then, judged, and told in their status."""
+"""Polling and validation of NotificationPolicies, and updates of their status."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _log = structlog.get_logger("incident_commander.notifier")
 
 
 class Policies:
-    """``problems`` answers by destination why its messages do not arrive, empty where they do."""
+    """The active NotificationPolicies. ``problems`` returns each destination's delivery error, empty if healthy."""
 
     def __init__(
         self,
@@ -46,34 +46,34 @@ class Policies:
     ) -> None:
         self._cluster = cluster
         self._clock = clock
-        self._otherwise = otherwise
+        self._default_policy = otherwise
         self._problems = problems
         self.rules: Rules | None = None
-        """None until they are read."""
+        """The routing rules, or None before the first read."""
 
     async def read(self) -> float:
-        """Answers the seconds after which to read them again. Raises ``ClusterError``."""
+        """Reload the policies, and return the seconds until the next poll. Raises ``ClusterError``."""
         try:
             bodies = await self._cluster.list(kinds.NOTIFICATION_POLICY)
-        except (NotFound, Forbidden) as error:  # an installation whose CRDs or rights are older
+        except (NotFound, Forbidden) as error:  # The installed CRDs or RBAC rules are outdated.
             if self.rules is None:
-                _log.warning("NotificationPolicies cannot be read, and do not count", problem=str(error))
-                self.rules = Rules((), self._otherwise)
+                _log.warning("Cannot list NotificationPolicies; using the default routing", problem=str(error))
+                self.rules = Rules((), self._default_policy)
             return READ_SECONDS
-        found, unread = understood(bodies)
-        self.rules = Rules(tuple(found), self._otherwise)
+        policies, errors = understood(bodies)
+        self.rules = Rules(tuple(policies), self._default_policy)
         problems, now = self._problems(), self._clock.now()
-        by_name = {policy.metadata.name: policy for policy in found}
+        by_name = {policy.metadata.name: policy for policy in policies}
         for body in bodies:
             name = fields.name(body)
             if (policy := by_name.get(name)) is not None:
                 await self._store(body, review(policy, problems, now))
-            elif await self._store(body, not_understood(body, unread[name], now)):
-                _log.error("A NotificationPolicy cannot be understood, and does not count", policy=name)
+            elif await self._store(body, not_understood(body, errors[name], now)):
+                _log.error("Ignoring an invalid NotificationPolicy", policy=name)
         return READ_SECONDS
 
     async def _store(self, body: Object, conditions: list[Condition]) -> bool:
-        """Whether it says something new."""
+        """Update a policy's status, and return True if it changed."""
         meta = ObjectMeta.model_validate(body["metadata"])
         status = NotificationPolicyStatus(observed_generation=meta.generation, conditions=conditions).to_json()
         if status == fields.mapping(body, "status"):
@@ -92,70 +92,74 @@ class Policies:
 
 
 def otherwise(destinations: Collection[str], ends_untold: Collection[str] = ()) -> NotificationPolicy:
-    """What holds where no policy matches: every destination is told of what is for people.
+    """Build the default policy, which sends events that need action to every destination.
 
-    ``ends_untold``: those that hear nothing more when it is over.
+    Destinations in ``ends_untold`` get no follow-up when the Incident ends.
     """
     notify = [Notify(destination=name, follow_up=name not in ends_untold) for name in destinations]
     return NotificationPolicy(metadata=ObjectMeta(), spec=NotificationPolicySpec(notify=notify))
 
 
 def understood(bodies: Sequence[Object]) -> tuple[list[NotificationPolicy], dict[str, str]]:
-    """Those that can be read, and by name what is wrong with the others."""
-    found, unread = [], {}
+    """Return the valid policies, and the validation error of each invalid one by name."""
+    policies, errors = [], {}
     for body in bodies:
         try:
-            found.append(NotificationPolicy.model_validate(body))
+            policies.append(NotificationPolicy.model_validate(body))
         except ValidationError as error:
             first = error.errors(include_url=False, include_input=False)[0]
-            unread[fields.name(body)] = f"{'.'.join(map(str, first['loc']))}: {first['msg']}"
-    return sorted(found, key=lambda policy: policy.metadata.name), unread
+            errors[fields.name(body)] = f"{'.'.join(map(str, first['loc']))}: {first['msg']}"
+    return sorted(policies, key=lambda policy: policy.metadata.name), errors
 
 
 def review(policy: NotificationPolicy, problems: Mapping[str, str], now: datetime) -> list[Condition]:
-    """Conditions ``Accepted`` (is it understood?) and ``Delivering`` (do its messages arrive?)."""
-    wrong = list(mistakes(policy, problems.keys(), now))
-    accepted = NotificationReason.INVALID_VALUE if wrong else NotificationReason.ACCEPTED
-    said = "; ".join(wrong) or f"tells {', '.join(named(policy))}"
+    """Compute a policy's ``Accepted`` and ``Delivering`` conditions."""
+    errors = list(mistakes(policy, problems.keys(), now))
+    accepted = NotificationReason.INVALID_VALUE if errors else NotificationReason.ACCEPTED
+    accepted_message = "; ".join(errors) or f"notifies {', '.join(named(policy))}"
     failing = [name for name in named(policy) if problems.get(name)]
-    told = f"no messages arrive at {', '.join(failing)}; Events of the Incidents say why" if failing else "all arrive"
-    found, generation = policy.status.conditions, policy.metadata.generation
+    delivery_message = (
+        f"delivery to {', '.join(failing)} is failing; see the Incidents' Events" if failing else "no delivery errors"
+    )
+    conditions, generation = policy.status.conditions, policy.metadata.generation
     arriving = NotificationReason.FAILING if failing else NotificationReason.ARRIVING
     for type_, status, reason, message in (
-        (PolicyConditionType.ACCEPTED, not wrong, accepted, said),
-        (PolicyConditionType.DELIVERING, not failing, arriving, told),
+        (PolicyConditionType.ACCEPTED, not errors, accepted, accepted_message),
+        (PolicyConditionType.DELIVERING, not failing, arriving, delivery_message),
     ):
-        found = set_condition(found, type_, status, reason, message, generation=generation, now=now)
-    return list(found)
+        conditions = set_condition(conditions, type_, status, reason, message, generation=generation, now=now)
+    return list(conditions)
 
 
 def not_understood(body: Object, problem: str, now: datetime) -> list[Condition]:
-    """Conditions of one that a newer version wrote, or that came past the CRDs."""
-    found = []
-    for known in fields.items(body, "status", "conditions"):
+    """Return the conditions of a policy that cannot be parsed, such as one written by a newer version."""
+    conditions = []
+    for stored in fields.items(body, "status", "conditions"):
         with contextlib.suppress(ValidationError):
-            found.append(Condition.model_validate(known))
+            conditions.append(Condition.model_validate(stored))
     type_, generation = PolicyConditionType.ACCEPTED, fields.integer(body, "metadata", "generation") or 0
-    said = f"it does not count: {problem}"
-    return set_condition(found, type_, False, NotificationReason.NOT_UNDERSTOOD, said, generation=generation, now=now)
+    message = f"the policy is ignored: {problem}"
+    return set_condition(
+        conditions, type_, False, NotificationReason.NOT_UNDERSTOOD, message, generation=generation, now=now
+    )
 
 
 def unknown_in(policy: NotificationPolicy, destinations: Collection[str]) -> list[str]:
-    """Whom it wants to tell, and that the installation does not have."""
+    """Return the destinations that the policy references but that are not configured."""
     return [name for name in named(policy) if name not in destinations]
 
 
 def mistakes(policy: NotificationPolicy, destinations: Collection[str], now: datetime) -> Iterator[str]:
-    """What the API server could not check."""
+    """Yield the policy's errors that CRD validation cannot detect."""
     spec = policy.spec
     if unknown := unknown_in(policy, destinations):
-        there = f" or write one that is there: {', '.join(sorted(destinations))}" if destinations else " which is empty"
-        add = f"add what is missing to notifications.destinations of the chart,{there}"
-        yield f"no destination is called {', '.join(unknown)}: {add}"
+        alternatives = f" or use one of: {', '.join(sorted(destinations))}" if destinations else " which is empty"
+        advice = f"add it to the chart's notifications.destinations,{alternatives}"
+        yield f"unknown destination {', '.join(unknown)}: {advice}"
     for window in spec.quiet_hours:
         if zone_of(window) is None:
-            yield f"spec.quietHours: timezone {window.timezone!r} is not known; write one such as Europe/Vienna"
-    if mute := [one for one in Severity if heard_at(spec.quiet_hours, one, now) is None]:
-        yield f"spec.quietHours leave no time at which anybody hears of severity {', '.join(mute)}"
+            yield f"spec.quietHours: timezone {window.timezone!r} is unknown; use an IANA name such as Europe/Vienna"
+    if muted := [severity for severity in Severity if heard_at(spec.quiet_hours, severity, now) is None]:
+        yield f"spec.quietHours cover the whole week, so severity {', '.join(muted)} is never notified"
     if any(not duration_of(step.after) for step in spec.escalation):
         yield "spec.escalation: after is 0; name that destination in spec.notify"

@@ -1,4 +1,4 @@
-"""Who would hear what of an Incident, where nobody answers. Pure."""
+"""A dry run of notification routing for an Incident that gets no response. Pure."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from incident_commander.notifier.schedule import EXAMPLES, Call, Rules, calls, m
 def preview(
     rules: Rules, incident: Incident, destination: str, since: datetime, until: datetime
 ) -> Iterator[tuple[datetime, Call]]:
-    """What that destination hears of it from then to then, if all goes well and nothing else happens."""
+    """Yield a destination's notifications in the time range, assuming that all are delivered and nothing changes."""
     now = since
     while now <= until and (pending := calls(rules, incident, destination, now)):
         call = next((call for call in pending if call.at <= now), None)
@@ -31,11 +31,11 @@ def preview(
             now = min(call.at for call in pending)
             continue
         yield now, call
-        incident = _told(incident, destination, call, now)
+        incident = _simulate_delivery(incident, destination, call, now)
 
 
 def just_now(incident: Incident, destinations: Collection[str], now: datetime) -> Incident | None:
-    """The Incident as if the latest thing of which people can be told had just happened; None where there is none."""
+    """Return the Incident as if its latest notifiable event had just happened, or None if it has none."""
     status = incident.status
     last = next((entry for entry in reversed(status.timeline) if entry.serial and meanings(entry)), None)
     if last is None:
@@ -45,24 +45,24 @@ def just_now(incident: Incident, destinations: Collection[str], now: datetime) -
 
 
 def example(event: NotificationEvent, severity: Severity, namespace: str, now: datetime) -> Incident:
-    """One to which that has just happened."""
+    """Build an example Incident in which ``event`` has just happened."""
     phase, outcome, reason = EXAMPLES[event]
     ref = TargetRef(api_version="apps/v1", kind="Deployment", namespace=namespace, name="example")
     alert = Alert(fingerprint="example", status=AlertStatus.FIRING, labels={"alertname": "Example"}, starts_at=now)
     entry = TimelineEntry(at=now, actor="coordinator", reason=reason, phase=phase, outcome=outcome, serial=1)
-    said = {"target": ref.short, "alert": alert.name, "message": "this is an example"}
+    status_fields = {"target": ref.short, "alert": alert.name, "message": "this is an example"}
     return Incident(
         metadata=ObjectMeta(name="example", namespace=namespace, uid="example"),
         spec=IncidentSpec(alerts=[alert], severity=severity, target_ref=ref),
-        status=IncidentStatus(**said, timeline=[entry]),
+        status=IncidentStatus(**status_fields, timeline=[entry]),
     )
 
 
-def _told(incident: Incident, destination: str, call: Call, now: datetime) -> Incident:
+def _simulate_delivery(incident: Incident, destination: str, call: Call, now: datetime) -> Incident:
     status = incident.status
-    told = status.told.get(destination, Told())
-    marks = {
+    state = status.told.get(destination, Told())
+    update = {
         "delivered": status.delivered | {destination: max(status.delivered[destination], call.serial)},
-        "told": status.told | {destination: record_delivery(incident, told, call, now)},
+        "told": status.told | {destination: record_delivery(incident, state, call, now)},
     }
-    return incident.model_copy(update={"status": status.model_copy(update=marks)})
+    return incident.model_copy(update={"status": status.model_copy(update=update)})

@@ -1,4 +1,4 @@
-"""When messages wait: by what the clocks on people's walls show, whatever summer time does to them. Pure."""
+"""Quiet hours in local time, including daylight saving transitions. Pure."""
 
 from __future__ import annotations
 
@@ -14,30 +14,30 @@ _WEEK = timedelta(days=8)
 
 
 def heard_at(windows: Sequence[QuietHours], severity: Severity, moment: datetime) -> datetime | None:
-    """The first moment from that one on at which people may be told; None where there is none within a week.
+    """Return the first time from ``moment`` that is outside quiet hours, or None if there is none within a week.
 
-    A window whose time zone is not known keeps nobody from being told.
+    A window with an unknown time zone is ignored.
     """
-    found = moment
-    while found - moment < _WEEK:
-        ends = [_end(window, found) for window in windows if severity not in window.severities]
+    candidate = moment
+    while candidate - moment < _WEEK:
+        ends = [_get_window_end(window, candidate) for window in windows if severity not in window.severities]
         latest = max((end for end in ends if end is not None), default=None)
         if latest is None:
-            return found
-        found = latest
+            return candidate
+        candidate = latest
     return None
 
 
 def zone_of(window: QuietHours) -> tzinfo | None:
-    """None where there is no such time zone."""
+    """Return the window's time zone, or None if it is unknown."""
     try:
         return UTC if window.timezone == "UTC" else ZoneInfo(window.timezone)
     except (ZoneInfoNotFoundError, ValueError, OSError):
         return None
 
 
-def _end(window: QuietHours, moment: datetime) -> datetime | None:
-    """When it ends; None where it is not on."""
+def _get_window_end(window: QuietHours, moment: datetime) -> datetime | None:
+    """Return when the window ends, or None if it is not active at ``moment``."""
     if (zone := zone_of(window)) is None:
         return None
     local = moment.astimezone(zone)
@@ -50,6 +50,6 @@ def _end(window: QuietHours, moment: datetime) -> datetime | None:
         return None
     hours, minutes = map(int, window.to.split(":"))
     last = datetime.combine(began, time(), UTC) + timedelta(days=overnight, hours=hours, minutes=minutes)
-    # An hour that summer time repeats has two such moments, and one that it skips has none.
+    # At a daylight saving transition, a local time can occur twice or not at all.
     ends = sorted(last.replace(tzinfo=zone, fold=fold).astimezone(UTC) for fold in (0, 1))
     return next((end for end in ends if end > moment), moment + timedelta(minutes=1))

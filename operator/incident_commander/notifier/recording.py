@@ -1,4 +1,4 @@
-"""Brings one sink the audit events that it lacks, in order. Nobody waits for it: Incidents keep what it lacks."""
+"""Ordered, asynchronous delivery of audit events to one sink. The Incidents themselves are the buffer."""
 
 from __future__ import annotations
 
@@ -22,19 +22,19 @@ from incident_commander.history.events import event
 from incident_commander.notifier.patience import Patience
 from incident_commander.ports import Clock, Cluster, EventSink, Object, PatchType, Telemetry
 
-_UNSTORED = 32
-"""Entries that a sink may have before that is stored, while an Incident goes on. A timeline has room for 64."""
-_REFUSED_SECONDS = 600.0
-"""Until an event is tried again that the sink would not take: it holds up its own Incident only."""
-_REMEMBERED = 20_000
+_MAX_UNSTORED_ENTRIES = 32
+"""Entries delivered before the cursor of an open Incident is persisted. A timeline holds 64."""
+_REJECTED_RETRY_SECONDS = 600.0
+"""Retry delay for an event that the sink rejected. It blocks only its own Incident."""
+_MAX_CACHED_CURSORS = 20_000
 
 _log = structlog.get_logger("incident_commander.notifier")
 
 
 class Recorder:
-    """Reconciles one Incident at a time.
+    """The reconciler of one audit sink.
 
-    After a crash it sends again what it cannot know that the sink has. A sink keeps what it took first, and says so.
+    After a crash it resends from the last persisted cursor. The sink keeps the first copy and returns its digest.
     """
 
     def __init__(
@@ -48,7 +48,7 @@ class Recorder:
         source: str,
         beside: Collection[str] = (),
     ) -> None:
-        """``beside``: the names of the other sinks."""
+        """Configure the recorder. ``beside`` holds the names of the other sinks."""
         self._sinks = {name, *beside}
         self._name = name
         self._sink = sink
@@ -56,16 +56,16 @@ class Recorder:
         self._clock = clock
         self._telemetry = telemetry
         self._source = source
-        self._marks: OrderedDict[str, Recorded] = OrderedDict()
-        """By the Incident's UID: what is not stored yet."""
+        self._cursors: OrderedDict[str, Recorded] = OrderedDict()
+        """Cursors not yet persisted, by Incident UID."""
         self._waiting: dict[tuple[str, str], datetime] = {}
-        """Since when the sink lacks something of an Incident."""
-        self._patience = Patience()
-        self._complained = False
+        """Since when each Incident has had undelivered events."""
+        self._backoff = Patience()
+        self._failure_reported = False
 
     def interest(self, body: Mapping[str, Any]) -> object:
-        """What the sink lacks of an Incident (as JSON); None: nothing."""
-        key, mark = (fields.namespace(body), fields.name(body)), self._mark(dict(body))
+        """Return a token that changes with a raw Incident's pending events, or None if it has none."""
+        key, mark = (fields.namespace(body), fields.name(body)), self._get_cursor(dict(body))
         if not lacking(dict(body), mark):
             self._waiting.pop(key, None)
             return None
@@ -73,14 +73,14 @@ class Recorder:
         return [mark.number, len(fields.items(body, "status", "timeline")), fields.text(body, "status", "finishedAt")]
 
     def waiting_seconds(self) -> float:
-        """How long the Incident has been waiting of which the sink lacks something for the longest time."""
+        """Return the age of the oldest delivery backlog."""
         now = self._clock.now()
         return max(((now - since).total_seconds() for since in self._waiting.values()), default=0.0)
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """Bring the sink what it lacks; answers in how many seconds to look again. Raises ``ClusterError``."""
-        if rest := self._patience.rest(self._clock.now()):
-            return rest.total_seconds()
+        """Send the Incident's pending events, and return the requeue delay in seconds. Raises ``ClusterError``."""
+        if delay := self._backoff.rest(self._clock.now()):
+            return delay.total_seconds()
         try:
             incident = await self._cluster.get(kinds.INCIDENT, namespace, name)
         except NotFound:
@@ -89,69 +89,69 @@ class Recorder:
                 _log.error("An Incident was deleted before its end was recorded", incident=f"{namespace}/{name}")
             return None
         if LABEL_RESTORED in fields.strings(incident, "metadata", "labels"):
-            self._waiting.pop((namespace, name), None)  # it came from the record, in the place of one that waited
+            self._waiting.pop((namespace, name), None)  # A restored Incident replaced the pending one.
             return None
         try:
-            again = await self._bring(incident)
+            requeue_seconds = await self._send_pending(incident)
         finally:
             await self._store(incident)
-        if again is None:
+        if requeue_seconds is None:
             self._waiting.pop((namespace, name), None)
-        return again
+        return requeue_seconds
 
-    async def _bring(self, incident: Object) -> float | None:
-        uid, mark = fields.text(incident, "metadata", "uid"), self._mark(incident)
+    async def _send_pending(self, incident: Object) -> float | None:
+        uid, mark = fields.text(incident, "metadata", "uid"), self._get_cursor(incident)
         while (step := following(incident, mark, self._source, self._clock.now())) is not None:
             if isinstance(step, timedelta):
                 return step.total_seconds()
             try:
-                kept = await self._sink.append(step.event)
+                stored_digest = await self._sink.append(step.event)
             except NotDelivered as error:
-                return await self._failed(incident, error)
-            self._patience.worked()
-            self._complained = False
-            if kept == step.event.digest:
+                return await self._handle_failure(incident, error)
+            self._backoff.worked()
+            self._failure_reported = False
+            if stored_digest == step.event.digest:
                 mark = step.mark
                 self._telemetry.audited(self._name, "Taken", 1)
                 self._telemetry.audited(self._name, "Lost", step.lost)
-            else:  # from before a crash, or a restored backup of the cluster: what is new follows it
-                mark = mark.model_copy(update={"number": step.event.number, "digest": kept})
-            self._marks[uid] = mark
+            else:  # The sink has another event with this number, after a crash or restore. Continue from it.
+                mark = mark.model_copy(update={"number": step.event.number, "digest": stored_digest})
+            self._cursors[uid] = mark
         return None
 
-    async def _failed(self, incident: Object, error: NotDelivered) -> float:
+    async def _handle_failure(self, incident: Object, error: NotDelivered) -> float:
         now = self._clock.now()
-        trouble = error.final or self._patience.failed(str(error), error.retry_after, now)
-        if trouble:
+        is_persistent = error.final or self._backoff.failed(str(error), error.retry_after, now)
+        if is_persistent:
             self._telemetry.audited(self._name, "Failed", 1)
-        if trouble and not self._complained:
-            self._complained = True
-            _log.error("A sink does not take audit events", sink=self._name, problem=str(error), final=error.final)
-            await self._complain(incident, str(error), now)
-        return _REFUSED_SECONDS if error.final else self._patience.rest(now).total_seconds()
+        if is_persistent and not self._failure_reported:
+            self._failure_reported = True
+            _log.error("Cannot deliver audit events to a sink", sink=self._name, problem=str(error), final=error.final)
+            await self._post_failure_event(incident, str(error), now)
+        return _REJECTED_RETRY_SECONDS if error.final else self._backoff.rest(now).total_seconds()
 
-    async def _complain(self, incident: Object, problem: str, now: datetime) -> None:
-        """One Event for all that wait, about the first of them. A courtesy: metrics and ``doctor`` tell it, too."""
+    async def _post_failure_event(self, incident: Object, problem: str, now: datetime) -> None:
+        """Post one best-effort Event per outage, on the first affected Incident. Metrics also report the outage."""
         message = WAITING.format(self._name) + problem
-        about = Incident(metadata=ObjectMeta.model_validate(incident["metadata"]))
-        body = event(about, Reason.NOT_RECORDED, message, key=f"{self._name}/{now:%Y%m%d%H}", now=now, warning=True)
+        subject = Incident(metadata=ObjectMeta.model_validate(incident["metadata"]))
+        body = event(subject, Reason.NOT_RECORDED, message, key=f"{self._name}/{now:%Y%m%d%H}", now=now, warning=True)
         with contextlib.suppress(ClusterError):
             await self._cluster.create(
                 kinds.EVENT, fields.namespace(incident), body, field_manager=FIELD_MANAGER_COORDINATOR
             )
 
-    def _mark(self, incident: Object) -> Recorded:
-        """What the sink has, as far as is known here or stored."""
+    def _get_cursor(self, incident: Object) -> Recorded:
+        """Return the later of the cached and the persisted cursor."""
         stored = mark_of(incident, self._name)
-        known = self._marks.get(fields.text(incident, "metadata", "uid"), stored)
-        return known if known.number > stored.number else stored
+        cached = self._cursors.get(fields.text(incident, "metadata", "uid"), stored)
+        return cached if cached.number > stored.number else stored
 
     async def _store(self, incident: Object) -> None:
-        """Each write costs something, so the whole story of an Incident has one, as a rule. Raises ``ClusterError``."""
+        """Persist the cursor when needed, usually once per Incident to save writes. Raises ``ClusterError``."""
         uid, stored = fields.text(incident, "metadata", "uid"), mark_of(incident, self._name)
-        mark = self._mark(incident)
-        if mark.state != stored.state or mark.at != stored.at or mark.serial - stored.serial >= _UNSTORED:
-            # There is room for as many as can be served: those that are no sinks any more make it.
+        mark = self._get_cursor(incident)
+        if mark.state != stored.state or mark.at != stored.at or mark.serial - stored.serial >= _MAX_UNSTORED_ENTRIES:
+            # The map is bounded, so remove the cursors of sinks that are no longer configured.
             gone = dict.fromkeys(fields.mapping(incident, "status", "recorded").keys() - self._sinks)
             with contextlib.suppress(NotFound):
                 now_stored = await self._cluster.patch(
@@ -164,8 +164,8 @@ class Recorder:
                     field_manager=FIELD_MANAGER_COORDINATOR,
                 )
                 if mark_of(now_stored, self._name).number != mark.number:
-                    _log.error("What a sink has is not stored in Incidents: bring the CRDs to this version")
+                    _log.error("The API server dropped status.recorded; upgrade the CRDs to this version")
                     return
-            self._marks.pop(uid, None)
-        while len(self._marks) > _REMEMBERED:
-            self._marks.popitem(last=False)
+            self._cursors.pop(uid, None)
+        while len(self._cursors) > _MAX_CACHED_CURSORS:
+            self._cursors.popitem(last=False)

@@ -1,4 +1,4 @@
-"""Brings the report about an Incident that is over to where its story was told."""
+"""Delivery of a finished Incident's report to its notification thread."""
 
 from __future__ import annotations
 
@@ -21,17 +21,17 @@ from incident_commander.notifier.schedule import REMINDER, Rules, calls
 from incident_commander.ports import Clock, Cluster, File, PatchType, TakesFiles
 
 REPORT = "Report"
-_LATE = timedelta(days=2)
-"""What ended longer ago is given up: nobody looks for it in that thread any more."""
+_MAX_REPORT_AGE = timedelta(days=2)
+"""No report is sent for an Incident that ended longer ago than this."""
 _NOT_READY_SECONDS = 1.0
 
 _log = structlog.get_logger("incident_commander.notifier")
 
 
 class Reporting:
-    """Reconciles one Incident at a time, in a queue of its own: no message waits for a report.
+    """The report reconciler of one destination. It has its own queue, so reports never delay notifications.
 
-    ``write`` makes the file. After a crash between sending and recording it comes twice.
+    ``write`` renders the file. A crash between sending and recording causes a duplicate.
     """
 
     def __init__(
@@ -50,16 +50,16 @@ class Reporting:
         self._clock = clock
         self._rules = rules
         self._write = write
-        self._patience = Patience()
+        self._backoff = Patience()
         self._refusal = ""
-        self._written: tuple[str, File] | None = None
-        """What could not be attached yet, by the Incident's UID: it is not written anew for each try."""
+        self._pending_report: tuple[str, File] | None = None
+        """The UID and rendered report of the pending attachment, cached across retries."""
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """Attach what is due; answers in how many seconds to look again. Raises ``ClusterError``."""
+        """Attach the report if it is due, and return the requeue delay in seconds. Raises ``ClusterError``."""
         now = self._clock.now()
-        if rest := self._patience.rest(now):
-            return rest.total_seconds()
+        if delay := self._backoff.rest(now):
+            return delay.total_seconds()
         if (rules := self._rules()) is None:
             return _NOT_READY_SECONDS
         try:
@@ -68,41 +68,41 @@ class Reporting:
             return None
         if not wanted(rules, incident, self._name, now):
             return None
-        # The end of the story is told first.
+        # Send the closing notification before the report.
         if pending := [call.at for call in calls(rules, incident, self._name, now) if call.event != REMINDER]:
             return max((min(pending) - now).total_seconds(), _NOT_READY_SECONDS)
         thread = incident.status.told[self._name].thread
         entry = next(entry for entry in reversed(incident.status.timeline) if entry.phase is not None)
         notice = notice_of(incident, entry.serial or 0, REPORT, now)
-        notice = replace(notice, wanted="The whole story is in the report.", evidence=(), decisions=())
+        notice = replace(notice, wanted="See the attached report for details.", evidence=(), decisions=())
         try:
-            if self._written is None or self._written[0] != notice.uid:
-                self._written = notice.uid, await self._write(incident)
-            await self._destination.attach(self._written[1], notice, f"{notice.uid}/report", thread)
+            if self._pending_report is None or self._pending_report[0] != notice.uid:
+                self._pending_report = notice.uid, await self._write(incident)
+            await self._destination.attach(self._pending_report[1], notice, f"{notice.uid}/report", thread)
         except NotDelivered as error:
             if not error.final:
                 now = self._clock.now()
-                if self._patience.failed(str(error), error.retry_after, now):
-                    _log.warning("A report is tried again later", destination=self._name, problem=str(error))
-                return self._patience.rest(now).total_seconds()
-            if self._refusal != str(error):  # a missing right is told once, not with each Incident
+                if self._backoff.failed(str(error), error.retry_after, now):
+                    _log.warning("Cannot attach a report; will retry", destination=self._name, problem=str(error))
+                return self._backoff.rest(now).total_seconds()
+            if self._refusal != str(error):  # Log a missing permission once, not for every Incident.
                 self._refusal = str(error)
                 _log.warning("A report could not be attached", destination=self._name, problem=self._refusal)
         else:
-            self._patience.worked()
+            self._backoff.worked()
             _log.info("A report was attached", destination=self._name, incident=incident.key)
-        self._written = None
+        self._pending_report = None
         await self._store(incident)
         return None
 
     async def _store(self, incident: Incident) -> None:
         meta = incident.metadata
-        told = {self._name: {"reported": format_time(self._clock.now())}}
+        state = {self._name: {"reported": format_time(self._clock.now())}}
         await self._cluster.patch(
             kinds.INCIDENT,
             meta.namespace,
             meta.name,
-            {"status": {"told": told}},
+            {"status": {"told": state}},
             patch_type=PatchType.MERGE,
             subresource="status",
             field_manager=FIELD_MANAGER_COORDINATOR,
@@ -110,25 +110,32 @@ class Reporting:
 
 
 def wanted(rules: Rules, incident: Incident, destination: str, now: datetime) -> bool:
-    """Whether the report is to be attached there: where the story was told, and no policy says otherwise."""
+    """Return True if a report is due: the destination has a thread for the Incident and no policy disables it."""
     status = incident.status
-    told, ended = status.told.get(destination, Told()), status.finished_at
-    if not told.thread or told.reported is not None or not status.phase.terminal or status.impact is None:
+    state, ended = status.told.get(destination, Told()), status.finished_at
+    if not state.thread or state.reported is not None or not status.phase.terminal or status.impact is None:
         return False
-    if ended is None or now - ended > _LATE:
+    if ended is None or now - ended > _MAX_REPORT_AGE:
         return False
-    notify = [one for policy in rules.of(incident) for one in policy.spec.notify if one.destination == destination]
-    return all(one.report for one in notify)
+    routes = [
+        route for policy in rules.of(incident) for route in policy.spec.notify if route.destination == destination
+    ]
+    return all(route.report for route in routes)
 
 
 def report_interest(destination: str) -> Callable[[Mapping[str, Any]], object]:
-    """Whether an Incident (as JSON) is over, was told there, and has not been reported there."""
-    over = [phase.value for phase in Phase if phase.terminal]
+    """Return a watch filter for finished Incidents that have a thread at the destination but no report yet."""
+    terminal_phases = [phase.value for phase in Phase if phase.terminal]
 
     def waiting(body: Mapping[str, Any]) -> object:
         status = body.get("status") or {}
-        told = (status.get("told") or {}).get(destination) or {}
-        due = status.get("phase") in over and status.get("impact") and told.get("thread") and not told.get("reported")
+        state = (status.get("told") or {}).get(destination) or {}
+        due = (
+            status.get("phase") in terminal_phases
+            and status.get("impact")
+            and state.get("thread")
+            and not state.get("reported")
+        )
         return True if due else None
 
     return waiting

@@ -1,4 +1,4 @@
-"""A message as people would get it, of an Incident that does not exist: to try a destination with its buttons. Pure."""
+"""A test notification about a fictional Incident, for checking a destination and its buttons. Pure."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from incident_commander.notifier.schedule import EXAMPLES
 from incident_commander.ports import Notice
 
 DIGEST = "test"
-"""Of its plan. That of a real one begins with the name of the hash."""
-_TO_DECIDE = {Event.APPROVAL_REQUIRED: ("Approve", "Reject", "Claim", "Snooze"), Event.ESCALATED: ("Claim", "Snooze")}
+"""The plan digest that marks a test. Real digests start with ``sha256:``."""
+_BUTTONS = {Event.APPROVAL_REQUIRED: ("Approve", "Reject", "Claim", "Snooze"), Event.ESCALATED: ("Claim", "Snooze")}
 
 
 def sample(event: Event, severity: Severity, now: datetime) -> Notice:
-    """It says that it is a test before anything else."""
+    """Build a notice that is clearly labelled as a test."""
     phase, outcome, _ = EXAMPLES[event]
-    asks = event is Event.APPROVAL_REQUIRED
+    needs_approval = event is Event.APPROVAL_REQUIRED
     return Notice(
         event=event,
         namespace="test",
@@ -29,27 +29,30 @@ def sample(event: Event, severity: Severity, now: datetime) -> Notice:
         target="Deployment/example",
         alert="KubeContainerWaiting",
         cause="ImageNotFound",
-        message="This is a test, and nothing is wrong. In earnest it would say: image example:1.5 does not exist in "
+        message="This is a test, and nothing is wrong. Example cause: image example:1.5 does not exist in "
         "its registry; the newest revision changed it from example:1.4",
         plan="Deployment/test/example back to revision 4: image 1.5 → 1.4",
         plan_digest=DIGEST,
         policy="",
         at=now,
-        act_by=now + timedelta(minutes=15) if asks else None,
-        wanted="Press a button to try it: nothing is decided." if event in _TO_DECIDE else "Nothing is wanted of you.",
+        act_by=now + timedelta(minutes=15) if needs_approval else None,
+        wanted="Press a button to test it; nothing is recorded." if event in _BUTTONS else "No action needed.",
         evidence=("Failed to pull image example:1.5: not found (event Failed about Pod/test/example-7d8f)",),
         changed=("image 1.4 → 1.5, by Helm 2 min before the first alert",),
-        votes="6 of 6 approve, 4 needed" if asks else "",
-        decisions=_TO_DECIDE.get(event, ()),
+        votes="6 of 6 approve, 4 needed" if needs_approval else "",
+        decisions=_BUTTONS.get(event, ()),
         test=True,
     )
 
 
 def answer(user: str | None, person: str) -> str:
-    """What who presses one of its buttons is told."""
-    known = (
-        f"To the cluster you are {user}"
+    """Return the reply to a button press on a test notification."""
+    identity = (
+        f"Your Kubernetes user is {user}"
         if user is not None
-        else f"Nothing says yet who you are to the cluster: an administrator can add {person} to notifications.people"
+        else (
+            f"Your chat account is not mapped to a Kubernetes user: an administrator can add {person} to "
+            "notifications.people"
+        )
     )
-    return f"This was a test: your press has arrived, and nothing was decided. {known}."
+    return f"This was a test: the button works, and nothing was recorded. {identity}."

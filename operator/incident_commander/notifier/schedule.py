@@ -1,4 +1,4 @@
-"""Who is told of an Incident, and when: from the policies, the Incident with what was delivered, and the time. Pure."""
+"""Notification routing and scheduling, from the policies, the delivery state and the time. Pure."""
 
 from __future__ import annotations
 
@@ -30,10 +30,10 @@ from incident_commander.notifier.quiet_hours import heard_at
 
 REMINDER = pages.REMINDER
 REMINDED_FOR = timedelta(days=1)
-_LEAST = timedelta(minutes=1)
-"""Between reminders, whatever a policy says that no API server has checked."""
+_MIN_REMINDER_INTERVAL = timedelta(minutes=1)
+"""Enforced here as well, for policies that bypassed CRD validation."""
 ACCOUNTED = timedelta(seconds=1)
-"""How long an end waits to be told with what it cost, which is known right after it."""
+"""How long a closing notification waits for the impact estimate, which is computed just afterwards."""
 EXAMPLES: Mapping[Event, tuple[Phase | None, Outcome | None, Reason]] = {
     Event.OPENED: (Phase.DIAGNOSING, None, Reason.RECEIVED),
     Event.ACTING: (Phase.EXECUTING, None, Reason.APPROVED),
@@ -44,26 +44,26 @@ EXAMPLES: Mapping[Event, tuple[Phase | None, Outcome | None, Reason]] = {
     Event.CLAIMED: (None, None, Reason.CLAIMED),
     Event.ENDED: (Phase.RESOLVED, Outcome.REMEDIATED, Reason.REMEDIATED),
 }
-"""An entry of the timeline for each: phase, outcome and reason."""
+"""The phase, outcome and reason of an example timeline entry for each event."""
 _LONG_AGO = datetime.min.replace(tzinfo=UTC) + timedelta(days=366)
 
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """Something that a destination is to be told."""
+    """A notification scheduled for a destination."""
 
     at: datetime
-    """From then on it may be told; that is now where it should have been told before."""
+    """The earliest send time; the current time if it is overdue."""
     since: datetime
-    """When it was to be told first."""
+    """When it was originally due."""
     serial: int
-    """The entry of the timeline that it is about."""
+    """Serial number of the timeline entry that it reports."""
     event: str
     policy: str
-    """Which NotificationPolicy wants it; empty where none does."""
+    """The NotificationPolicy that routed it, if any."""
     digest: Digest | None = None
     waited: bool = False
-    """It is told later than it happened, because of quiet hours."""
+    """True if quiet hours delayed it."""
     effect: PageState | None = None
     """The state that the message puts the page in; None if it is informational."""
     key_suffix: str = ""
@@ -72,17 +72,17 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Rules:
-    """All NotificationPolicies, and what holds for Incidents that none of them matches."""
+    """All NotificationPolicies, and the default for Incidents that match none."""
 
     policies: tuple[NotificationPolicy, ...]
     otherwise: NotificationPolicy
 
     def of(self, incident: Incident) -> Sequence[NotificationPolicy]:
-        """Those that are about it."""
+        """Return the policies that match the Incident, or else the default."""
         return [p for p in self.policies if matches(p.spec.match, incident)] or [self.otherwise]
 
     def repeats(self, destination: str) -> bool:
-        """Whether it may be told the same again."""
+        """Return True if the destination receives reminders or escalation steps."""
         return any(
             any(n.destination == destination and n.remind_every for n in policy.spec.notify)
             or any(destination in step.destinations for step in policy.spec.escalation)
@@ -91,18 +91,18 @@ class Rules:
 
 
 def calls(rules: Rules, incident: Incident, destination: str, now: datetime) -> list[Call]:
-    """What that destination is still to be told as things are, in order; what is due is not later than ``now``."""
+    """Return a destination's pending notifications in timeline order. Those with ``at <= now`` are due."""
     if destination not in incident.status.delivered:
         return []
-    found: dict[int, Call] = {}
+    by_serial: dict[int, Call] = {}
     desired = pages.desired_page(incident)
-    routed = [call for policy in rules.of(incident) for call in _of_policy(policy, incident, destination, now)]
+    routed = [call for policy in rules.of(incident) for call in _route_policy(policy, incident, destination, now)]
     for call in (*_suppress_pages(routed, desired), *_update_page(rules, incident, destination, desired, now)):
-        known = found.get(call.serial)
-        if known is None or call.at < known.at:
-            found[call.serial] = call
-    ordered = [found[serial] for serial in sorted(found)]
-    # Of what waited through the night people read the end of the story.
+        existing = by_serial.get(call.serial)
+        if existing is None or call.at < existing.at:
+            by_serial[call.serial] = call
+    ordered = [by_serial[serial] for serial in sorted(by_serial)]
+    # Of the notifications that quiet hours delayed, send only the latest.
     return [call for n, call in enumerate(ordered) if not call.waited or not any(c.waited for c in ordered[n + 1 :])]
 
 
@@ -133,23 +133,23 @@ def digest_to_leave(incident: Incident, destination: str) -> str | None:
 
 
 def told_at(call: Call, now: datetime) -> datetime:
-    """When a destination was told, as it is stored: to the millisecond, and not before the call was due.
+    """Return the delivery time to store: rounded up to a millisecond, and never before the call was due.
 
-    Whatever the clock did meanwhile, the same call is then over, and telling comes to an end.
+    This prevents a resend loop if the clock steps backwards.
     """
     at = max(call.at, now)
     return at + timedelta(microseconds=-at.microsecond % 1000)
 
 
 def settled(rules: Rules, incident: Incident, destinations: Collection[str], now: datetime) -> dict[str, int]:
-    """Destinations that have nothing more to wait for, each with the last entry of the timeline."""
+    """Return the last timeline serial for each destination whose cursor lags although nothing is pending."""
     last = last_serial(incident.status.timeline)
     behind = [name for name in destinations if incident.status.delivered.get(name, last) < last]
     return {name: last for name in behind if not calls(rules, incident, name, now)}
 
 
 def interest(destination: str, rules: Callable[[], Rules | None]) -> Callable[[Mapping[str, Any]], object]:
-    """Whether an Incident (as JSON) may have something for that destination: what to look at, or None."""
+    """Return a watch filter that maps a raw Incident to a token for the destination's pending work, or to None."""
 
     def waiting(body: Mapping[str, Any]) -> object:
         status = body.get("status") or {}
@@ -160,30 +160,34 @@ def interest(destination: str, rules: Callable[[], Rules | None]) -> Callable[[M
         new = [
             entry["serial"]
             for entry in timeline
-            if entry["serial"] > after and _events(entry.get("phase"), entry.get("outcome"), entry.get("reason"))
+            if entry["serial"] > after
+            and _classify_entry(entry.get("phase"), entry.get("outcome"), entry.get("reason"))
         ]
-        missed = [one.get("missed") for name, one in (status.get("told") or {}).items() if name != destination]
+        missed = [other.get("missed") for name, other in (status.get("told") or {}).items() if name != destination]
         last: Mapping[str, Any] = next((entry for entry in reversed(timeline) if entry.get("phase")), {})
-        known = rules()
-        told = (status.get("told") or {}).get(destination) or {}
-        paged = told.get("digest") or (told.get("at") and told.get("page") != PageState.RESOLVED)
-        again = last.get("phase") in _ASKING or last.get("outcome") in (Outcome.RECOMMENDED, *pages.USER_DECISIONS)
-        if not new and not any(missed) and not again and not paged:
+        current_rules = rules()
+        state = (status.get("told") or {}).get(destination) or {}
+        paged = state.get("digest") or (state.get("at") and state.get("page") != PageState.RESOLVED)
+        may_repeat = last.get("phase") in _AWAITING_USER_PHASES or last.get("outcome") in (
+            Outcome.RECOMMENDED,
+            *pages.USER_DECISIONS,
+        )
+        if not new and not any(missed) and not may_repeat and not paged:
             return None
-        if known is None:
-            return [new, missed, again]
+        if current_rules is None:
+            return [new, missed, may_repeat]
         try:
             incident = Incident.model_validate(body)
         except ValidationError:
             return None
-        pending = [[c.serial, c.event, str(c.since)] for c in calls(known, incident, destination, _LONG_AGO)]
+        pending = [[c.serial, c.event, str(c.since)] for c in calls(current_rules, incident, destination, _LONG_AGO)]
         return pending or digest_to_leave(incident, destination)
 
     return waiting
 
 
 def matches(match: NotificationMatch, incident: Incident) -> bool:
-    """Whether a policy is about that Incident. Its ``outcomes`` are judged with each message."""
+    """Return True if a policy selects the Incident. ``outcomes`` is evaluated separately for each notification."""
     spec, namespace = incident.spec, incident.metadata.namespace or ""
     return (
         (not match.namespaces or any(fnmatchcase(namespace, pattern) for pattern in match.namespaces))
@@ -193,24 +197,28 @@ def matches(match: NotificationMatch, incident: Incident) -> bool:
     )
 
 
-def _of_policy(policy: NotificationPolicy, incident: Incident, destination: str, now: datetime) -> Iterator[Call]:
+def _route_policy(policy: NotificationPolicy, incident: Incident, destination: str, now: datetime) -> Iterator[Call]:
     spec, severity = policy.spec, incident.spec.severity
-    told = incident.status.told.get(destination, Told())
-    wishes = [notify for notify in spec.notify if notify.destination == destination]
-    wanted = [
-        *((entry.at, entry, event) for notify in wishes for entry, event in _news(notify, policy, incident, told)),
-        *((entry.at, entry, event) for entry, event in _missed(policy, incident, destination, told)),
-        *_again(policy, incident, destination, told),
+    state = incident.status.told.get(destination, Told())
+    routes = [notify for notify in spec.notify if notify.destination == destination]
+    scheduled = [
+        *(
+            (entry.at, entry, event)
+            for notify in routes
+            for entry, event in _iter_new_events(notify, policy, incident, state)
+        ),
+        *((entry.at, entry, event) for entry, event in _iter_failovers(policy, incident, destination, state)),
+        *_again(policy, incident, destination, state),
     ]
-    rerouted = [*_reroute(policy, incident, destination, told)]
-    for index, (happened, entry, event) in enumerate([*wanted, *rerouted]):
-        at = _await_impact(incident, event, happened)
+    rerouted = [*_reroute(policy, incident, destination, state)]
+    for index, (occurred_at, entry, event) in enumerate([*scheduled, *rerouted]):
+        at = _await_impact(incident, event, occurred_at)
         first = heard_at(spec.quiet_hours, severity, at)
         due = heard_at(spec.quiet_hours, severity, max(at, now))
         if first is None or due is None:
             continue
         suffix = f"/{first:%Y%m%dT%H%M%SZ}" if event == REMINDER else ""
-        if index >= len(wanted):
+        if index >= len(scheduled):
             suffix = _key_suffix(severity, first)
         effect = pages.page_effect(event, entry)
         yield Call(due, first, entry.serial or 0, event, policy.metadata.name, spec.digest, first != at, effect, suffix)
@@ -243,9 +251,9 @@ def _update_page(
     """Acknowledge or resolve an open page, whichever route triggered it. Quiet hours do not delay this."""
     if desired is None or desired.state is PageState.TRIGGERED or not wants_follow_up(rules, incident, destination):
         return
-    told = incident.status.told.get(destination, Told())
-    page = pages.delivered_page(told, desired)
-    overridden = page is PageState.RETRIGGERED and told.at is not None and told.at >= desired.since
+    state = incident.status.told.get(destination, Told())
+    page = pages.delivered_page(state, desired)
+    overridden = page is PageState.RETRIGGERED and state.at is not None and state.at >= desired.since
     if not page.is_open or page is desired.state or (overridden and desired.state is PageState.ACKNOWLEDGED):
         return
     at, event = _await_impact(incident, desired.event, desired.since), desired.event
@@ -255,7 +263,7 @@ def _update_page(
 
 
 def _reroute(
-    policy: NotificationPolicy, incident: Incident, destination: str, told: Told
+    policy: NotificationPolicy, incident: Incident, destination: str, state: Told
 ) -> Iterator[tuple[datetime, TimelineEntry, str]]:
     """Trigger a page that is missing or outdated because the severity rose or paging resumed."""
     entry, desired = pages.last_phase_entry(incident), pages.desired_page(incident)
@@ -266,99 +274,104 @@ def _reroute(
     if spec.match.outcomes and entry.outcome is not None and entry.outcome not in spec.match.outcomes:
         return
     subscribed = any(n.destination == destination and {event, Event.OPENED} & {*n.events} for n in spec.notify)
-    if not subscribed and not (told.severity is not None and destination in named(policy)):
+    if not subscribed and not (state.severity is not None and destination in named(policy)):
         return
     raised, resumed = pages.severity_raised_at(incident), pages.resumed_at(incident)
-    triggered = pages.delivered_page(told, desired) in (PageState.TRIGGERED, PageState.RETRIGGERED, PageState.DIGESTED)
-    if raised is not None and (told.severity is None or highest((told.severity, severity)) is not told.severity):
+    triggered = pages.delivered_page(state, desired) in (PageState.TRIGGERED, PageState.RETRIGGERED, PageState.DIGESTED)
+    if raised is not None and (state.severity is None or highest((state.severity, severity)) is not state.severity):
         yield raised, entry, event
     elif resumed is not None and desired.state is PageState.TRIGGERED and not triggered:
         yield max(resumed, entry.at), entry, event
 
 
-def _routed_at(policy: NotificationPolicy, incident: Incident, question: TimelineEntry) -> datetime:
+def _routed_at(policy: NotificationPolicy, incident: Incident, entry: TimelineEntry) -> datetime:
     """Return when the policy's escalation timers start."""
     problem, severities = incident.status.problem or Problem(), policy.spec.match.severities
     raised = pages.severity_raised_at(incident) if severities and problem.initial_severity not in severities else None
-    return max(at for at in (question.at, raised, problem.resumed_at) if at is not None)
+    return max(at for at in (entry.at, raised, problem.resumed_at) if at is not None)
 
 
 def _again(
-    policy: NotificationPolicy, incident: Incident, destination: str, told: Told
+    policy: NotificationPolicy, incident: Incident, destination: str, state: Told
 ) -> Iterator[tuple[datetime, TimelineEntry, str]]:
-    """What follows while nobody answers: the steps of escalation, and reminders."""
-    question, spec = _question(incident), policy.spec
-    if question is None:
+    """Yield the escalation steps and reminders for an Incident that awaits a response."""
+    entry, spec = _get_unresolved_entry(incident), policy.spec
+    if entry is None:
         return
-    first = heard_at(spec.quiet_hours, incident.spec.severity, _routed_at(policy, incident, question))
+    first = heard_at(spec.quiet_hours, incident.spec.severity, _routed_at(policy, incident, entry))
     if first is None:
         return
-    knows = told.at is not None and told.at >= question.at
-    event = REMINDER if knows else pages.paging_event(question) or Event.ESCALATED
-    later = incident.spec.snooze.until if incident.spec.snooze is not None else first
+    was_notified = state.at is not None and state.at >= entry.at
+    event = REMINDER if was_notified else pages.paging_event(entry) or Event.ESCALATED
+    not_before = incident.spec.snooze.until if incident.spec.snooze is not None else first
     for step in spec.escalation:
         due = first + duration_of(step.after)
-        open_ = step.unless is Unless.ENDED or not _answered(incident, question)
-        if destination in step.destinations and open_ and (told.at is None or told.at < due):
-            yield max(due, later), question, event
+        applies = step.unless is Unless.ENDED or not _has_response(incident, entry)
+        if destination in step.destinations and applies and (state.at is None or state.at < due):
+            yield max(due, not_before), entry, event
     for notify in spec.notify:
-        if notify.destination == destination and notify.remind_every and knows and not _answered(incident, question):
-            due = (told.at or first) + max(duration_of(notify.remind_every), _LEAST)
+        if (
+            notify.destination == destination
+            and notify.remind_every
+            and was_notified
+            and not _has_response(incident, entry)
+        ):
+            due = (state.at or first) + max(duration_of(notify.remind_every), _MIN_REMINDER_INTERVAL)
             if due - first <= REMINDED_FOR:
-                yield max(due, later), question, REMINDER
+                yield max(due, not_before), entry, REMINDER
 
 
-def _news(
-    notify: Notify, policy: NotificationPolicy, incident: Incident, told: Told
+def _iter_new_events(
+    notify: Notify, policy: NotificationPolicy, incident: Incident, state: Told
 ) -> Iterator[tuple[TimelineEntry, str]]:
-    """What happened since, as far as it wants to know."""
+    """Yield the undelivered timeline entries that the route subscribes to."""
     outcomes = policy.spec.match.outcomes
-    called = told.at is not None
+    was_notified = state.at is not None
     for entry in since(incident.status.timeline, incident.status.delivered[notify.destination]):
         events = meanings(entry)
         if outcomes and entry.outcome is not None and entry.outcome not in outcomes:
             continue
         event = next((event for event in events if event in notify.events), None)
-        redundant = told.page is PageState.RESOLVED and entry.outcome is Outcome.SELF_HEALED
-        if event is None and notify.follow_up and called and Event.ENDED in events and not redundant:
+        redundant = state.page is PageState.RESOLVED and entry.outcome is Outcome.SELF_HEALED
+        if event is None and notify.follow_up and was_notified and Event.ENDED in events and not redundant:
             event = Event.ENDED
         if event is not None:
-            called = True
+            was_notified = True
             yield entry, event
 
 
-def _missed(
-    policy: NotificationPolicy, incident: Incident, destination: str, told: Told
+def _iter_failovers(
+    policy: NotificationPolicy, incident: Incident, destination: str, state: Told
 ) -> Iterator[tuple[TimelineEntry, str]]:
-    """What another destination could not be told, where this is the first that can be told instead."""
+    """Yield notifications that failed at another destination, if this one is the first working fallback."""
     status, spec = incident.status, policy.spec
     desired = pages.desired_page(incident)
     handled = desired is not None and desired.state is not PageState.TRIGGERED
-    missing = {name: one.missed for name, one in status.told.items() if one.missed is not None}
+    missing = {name: other.missed for name, other in status.told.items() if other.missed is not None}
     for notify in spec.notify:
         serial = missing.get(notify.destination)
         entry = next((e for e in status.timeline if e.serial == serial), None) if serial is not None else None
-        if entry is None or (told.at is not None and told.at >= entry.at):
+        if entry is None or (state.at is not None and state.at >= entry.at):
             continue
         events = meanings(entry)
         event = next((event for event in events if event in notify.events), None)
-        able = [name for name in named(policy) if name not in missing and name in status.delivered]
-        if event is None or any(n.destination in able and event in n.events for n in spec.notify):
+        working = [name for name in named(policy) if name not in missing and name in status.delivered]
+        if event is None or any(n.destination in working and event in n.events for n in spec.notify):
             continue
-        if able[:1] == [destination] and not (handled and pages.page_effect(event, entry) is PageState.TRIGGERED):
+        if working[:1] == [destination] and not (handled and pages.page_effect(event, entry) is PageState.TRIGGERED):
             yield entry, event
 
 
-_ASKING = (Phase.AWAITING_APPROVAL, Phase.ESCALATED)
+_AWAITING_USER_PHASES = (Phase.AWAITING_APPROVAL, Phase.ESCALATED)
 
 
-def _question(incident: Incident) -> TimelineEntry | None:
+def _get_unresolved_entry(incident: Incident) -> TimelineEntry | None:
     """Return the timeline entry that reminders and escalation steps refer to, if they apply."""
     last = pages.last_phase_entry(incident)
     if last is None or _is_recovering(incident):
         return None
     declined = last.outcome in pages.USER_DECISIONS and not pages.predates_page_tracking(incident)
-    return last if last.phase in _ASKING or declined else None
+    return last if last.phase in _AWAITING_USER_PHASES or declined else None
 
 
 def _is_recovering(incident: Incident) -> bool:
@@ -372,21 +385,21 @@ def _is_recovering(incident: Incident) -> bool:
     return problem.healthy_since is not None or all(alert.status is AlertStatus.RESOLVED for alert in alerts)
 
 
-def _answered(incident: Incident, question: TimelineEntry) -> bool:
+def _has_response(incident: Incident, entry: TimelineEntry) -> bool:
     """Return True if a user has responded to this entry. An approval does not answer a later escalation."""
-    if incident.spec.claim is not None or question.phase is Phase.CLOSED:
+    if incident.spec.claim is not None or entry.phase is Phase.CLOSED:
         return True
     plan, approval = incident.status.plan, incident.spec.approval
     decided = plan is not None and approval is not None and approval.plan_digest == plan.digest
-    return decided and (question.phase is Phase.AWAITING_APPROVAL or pages.predates_page_tracking(incident))
+    return decided and (entry.phase is Phase.AWAITING_APPROVAL or pages.predates_page_tracking(incident))
 
 
 def meanings(entry: TimelineEntry) -> tuple[Event, ...]:
-    """What an entry of the timeline means to people, the most telling first."""
-    return _events(entry.phase, entry.outcome, entry.reason)
+    """Return the notification events of a timeline entry, most specific first."""
+    return _classify_entry(entry.phase, entry.outcome, entry.reason)
 
 
-def _events(phase: str | None, outcome: str | None, reason: str | None) -> tuple[Event, ...]:
+def _classify_entry(phase: str | None, outcome: str | None, reason: str | None) -> tuple[Event, ...]:
     if reason == Reason.CLAIMED:
         return (Event.CLAIMED,)
     if phase == Phase.AWAITING_APPROVAL:

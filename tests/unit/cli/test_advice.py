@@ -59,7 +59,7 @@ def test_what_is_measured_says_until_when_by_what_and_how_to_take_it_back_now() 
     of = plan(verification=VerificationPlan(promql=[query]))
     under_way = incident(Phase.VERIFYING, of=of, verification=Verification(started_at=NOW), **UNTIL)
     page = words(Stage.of(under_way).run("show", "web-crash", columns=200).out)
-    assert "whether the workload is healthy, the alert is over and errors < 0.01, until 2026-" in page
+    assert "whether the workload is healthy, the alert has resolved and errors < 0.01, until 2026-" in page
 
 
 def test_what_was_measured_to_be_over_does_not_stand_there_as_firing() -> None:

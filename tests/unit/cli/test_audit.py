@@ -197,7 +197,7 @@ def test_an_incident_whose_record_was_changed_is_left_out(record: Path) -> None:
     new = NewCluster()
     ran = new.run("audit", "restore", str(record))
     assert (ran.code, list(new.incidents())) == (1, ["db"])
-    assert "shop/web-crash left out: event 1: it was changed" in words(ran.out)
+    assert "shop/web-crash left out: event 1: the event was changed" in words(ran.out)
 
 
 def test_others_of_the_same_name_and_missing_namespaces_are_told(record: Path) -> None:
@@ -225,7 +225,10 @@ def test_with_the_cluster_a_cut_end_is_found(record: Path) -> None:
     alone = Stage().run("audit", "verify", str(record))
     assert alone.code == 0
     compared = Stage(FakeCluster(taken)).run("audit", "verify", str(record), "--with-cluster", columns=200)
-    assert (compared.code, "shop/db event 3: it is missing: the end was cut" in words(compared.out)) == (1, True)
+    assert (compared.code, "shop/db event 3: the event is missing: the log is truncated" in words(compared.out)) == (
+        1,
+        True,
+    )
     record.write_text("".join(line for line in record.read_text().splitlines(True) if "u-db" not in line))
     gone = words(Stage(FakeCluster(taken)).run("audit", "verify", str(record), "--with-cluster", columns=200).out)
     assert "shop/db event 1: events 1 to 3 are missing" in gone

@@ -144,7 +144,7 @@ def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: st
 def test_who_is_on_call_is_told_only_of_what_is_for_people(story: str) -> None:
     mended, undone = story.split("2 of 2:")
     assert "Message      ✓ none: nobody was called" in mended
-    assert "Message      • Needs people: CrashAfterRollout" in undone
+    assert "Message      • Action required: CrashAfterRollout" in undone
     assert "Last change: " in undone
     assert re.search(r"^ +kubectl incident claim \S+ -n \S+ *$", undone, re.MULTILINE)
 

@@ -60,7 +60,7 @@ def test_a_dry_run_shows_who_hears_of_it_and_when_and_what_it_says() -> None:
     assert ran.code == 0
     assert "at once chat Escalated NotificationPolicy policy-0" in out
     assert "after 5m lead Escalated NotificationPolicy policy-0" in out
-    assert "Needs people: Example, Deployment/example in shop" in out
+    assert "Action required: Example, Deployment/example in shop" in out
     assert "https://w/Example" in out
     unruled = words(stage().run("notify", "--dry-run", "--sample", "Escalated", "-n", "shop").out)
     assert "at once chat Escalated no policy matches at once lead Escalated" in unruled
@@ -78,11 +78,11 @@ def test_it_says_what_is_wrong_with_a_policy_and_when_nobody_hears() -> None:
     ran = where.run("notify", "--dry-run", "--sample", "Opened", "-n", "shop")
     out = words(ran.out)
     assert ran.code == 7, "a pipeline that checks policies stops"
-    assert "policy-0: no destination is called caht: add what is missing to notifications.destinations" in out
+    assert "policy-0: unknown destination caht: add it to the chart's notifications.destinations" in out
     assert "Nobody is told." in out
     missing = words(where.run("notify", "--dry-run", "--sample", "Escalated", "-n", "shop", columns=200).out)
     assert "at once caht Escalated NotificationPolicy policy-0, but there is no such destination" in missing
-    assert "Needs people: Example" in missing
+    assert "Action required: Example" in missing
     assert "Nothing has happened yet" in words(where.run("notify", "--dry-run", "web-crash", "-n", "shop").out)
 
 

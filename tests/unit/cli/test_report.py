@@ -55,8 +55,8 @@ def test_a_month_is_told_from_the_records_alone() -> None:
     ran = Stage().run("report", "month", "--month", "2026-02")
     assert ran.code == 0
     assert "No incidents ended in this month" in ran.out
-    assert "Month by month" not in ran.out, "a table without rows"
-    assert "This month is yet to come" in Stage().run("report", "month", "--month", "2999-01").out
+    assert "Monthly trend" not in ran.out, "a table without rows"
+    assert "This month is in the future" in Stage().run("report", "month", "--month", "2999-01").out
 
 
 def test_what_ended_and_is_not_on_record_yet_is_named() -> None:

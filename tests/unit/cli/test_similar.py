@@ -50,7 +50,7 @@ def test_the_page_of_an_incident_says_what_helped_the_last_times() -> None:
         record("cart-1", 40, helped=True, namespace="shop"), record("cart-2", 9, helped=False, namespace="shop")
     )
     out = words(stage.run("show", "web-crash", columns=120).out)
-    assert "Seen before 2 times, the most alike 2026-02-20 12:00:00Z as shop/cart-2: CrashAfterRollout" in out
+    assert "Seen before 2 times, the most similar 2026-02-20 12:00:00Z as shop/cart-2: CrashAfterRollout" in out
     assert "RollbackRollout helped 1 of 2 times" in out
     assert "kubectl incident similar web-crash -n shop" in out
 
@@ -62,7 +62,7 @@ def test_each_is_told_with_what_was_tried_and_why_it_is_alike() -> None:
     )
     ran = stage.run("similar", "web-crash", columns=120)
     assert "RollbackRollout (image 2 → 1): helped" in words(ran.out)
-    assert "In common cause CrashAfterRollout, alert WebDown, what was said" in words(ran.out)
+    assert "In common cause CrashAfterRollout, alert WebDown, message text" in words(ran.out)
     assert "\x1b" not in ran.out
     (one,) = json.loads(stage.run("similar", "web-crash", "-o", "json").out)["similar"]
     assert (one["name"], one["tried"][0]["helped"], "ended" in one) == ("cart-1", True, False)

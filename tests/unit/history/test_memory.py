@@ -103,7 +103,7 @@ def test_what_is_made_up_for_one_object_marks_nothing() -> None:
 
     [found] = similar(one("now", 0, "web-965cfc778-wrkcz", "7f8h9k2m4b"), [one("a", 1, "web-x7rkq", "t5ggbf872k")])
     assert found.share == 1
-    assert found.common == ["evidence ConfigMap/shop/web", "what was said"]
+    assert found.common == ["evidence ConfigMap/shop/web", "message text"]
 
 
 def test_nothing_is_like_an_incident_of_which_nothing_is_known() -> None:
@@ -123,5 +123,5 @@ def test_what_helped_is_counted_once_for_each_incident_and_never_guessed() -> No
 def test_what_a_person_took_back_is_told_and_is_no_success() -> None:
     undone = Trial(action="RollbackRollout", change="image 2 → 1", taken_back=True)
     found = similar(past("now", 0, cause="MemoryLeak"), [past("a", 1, cause="MemoryLeak", tried=[undone])])
-    assert successes(found) == "people took RollbackRollout back once"
-    assert trial_in_words(undone) == "RollbackRollout (image 2 → 1): taken back by a person"
+    assert successes(found) == "users undid RollbackRollout once"
+    assert trial_in_words(undone) == "RollbackRollout (image 2 → 1): undone by a user"

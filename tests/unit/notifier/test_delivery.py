@@ -214,7 +214,7 @@ async def test_what_a_destination_does_not_take_another_one_is_told_and_the_inci
     assert stage.incident().status.told["pager"].missed == stage.delivered()
     (event,) = stage.world.api.store.scan(kinds.EVENT)
     assert event["reason"] == "MessageNotDelivered"
-    assert event["message"] == "destination pager was not told: no such channel"
+    assert event["message"] == "delivery to destination pager failed: no such channel"
     assert stage.delivery.problem == "no such channel"
     stage.pager.got.clear()
     lead = stage.sender("lead")

@@ -34,12 +34,12 @@ def test_a_plan_that_waits_says_the_cause_what_to_decide_until_when_and_who_agre
     board = asked()
     notice = told(board.incident, "ApprovalRequired")
     assert (notice.message, notice.plan) == ("it hangs", "RestartRollout of web")
-    assert notice.wanted == f"Approve or reject until {board.status.deadline:%H:%M} UTC; after that nothing is done."
+    assert notice.wanted == f"Approve or reject by {board.status.deadline:%H:%M} UTC, or the plan expires."
     assert notice.act_by == board.status.deadline
     assert notice.votes == "6 of 6 approve, 4 needed"
     assert notice.decisions == ("Approve", "Reject", "Claim", "Snooze")
     later = told(board.incident, "Reminder", minutes=10)
-    assert later.wanted.startswith("Nobody has answered for 10m. Approve or reject until")
+    assert later.wanted.startswith("No response for 10m. Approve or reject by")
 
 
 def test_a_message_that_comes_late_says_what_was_true_then_and_offers_nothing() -> None:
@@ -48,21 +48,21 @@ def test_a_message_that_comes_late_says_what_was_true_then_and_offers_nothing() 
     board.step(now=NOW + timedelta(days=1))
     question, end = told(board.incident, "ApprovalRequired", place), told(board.incident, "Escalated")
     assert (question.phase, question.outcome, question.decisions) == ("AwaitingApproval", "", ())
-    assert (end.outcome, end.message) == ("Expired", f"{board.status.message}. It is: it hangs")
+    assert (end.outcome, end.message) == ("Expired", f"{board.status.message}. Cause: it hangs")
     assert end.decisions == ("Claim", "Snooze")
-    assert end.wanted.endswith("be asked again by `kubectl incident trigger Deployment/web -n shop`.")
+    assert end.wanted.endswith("request a new one with `kubectl incident trigger Deployment/web -n shop`.")
 
 
 def test_what_is_left_to_people_has_its_command() -> None:
     board = asked()
     board.step(now=NOW + timedelta(days=1))
-    assert "carry the plan out (`kubectl rollout restart deployment/web -n shop`), or" in (
+    assert "Apply the plan manually (`kubectl rollout restart deployment/web -n shop`), or" in (
         told(board.incident, "Escalated").wanted
     )
     observed = Board(mode=Mode.OBSERVE)
     observed.voting()
     observed.step(vote_envelopes=observed.ballots(6), now=NOW + timedelta(seconds=10))
-    assert "carry the plan out (`kubectl rollout restart deployment/web -n shop`), or" in (
+    assert "Apply the plan manually (`kubectl rollout restart deployment/web -n shop`), or" in (
         told(observed.incident, "Recommended").wanted
     )
 
@@ -94,7 +94,7 @@ def test_who_took_an_incident_over_is_named_and_can_hand_it_back() -> None:
     claimed = incident((NOON, ESCALATED), claim=Claim(by="ann", at=NOON))
     claimed = claimed.model_copy(update={"status": claimed.status.model_copy(update={"phase": Phase.ESCALATED})})
     notice = told(claimed, "Reminder", minutes=60)
-    assert notice.wanted == "ann has taken it over; the operator changes nothing."
+    assert notice.wanted == "Claimed by ann; automatic remediation is paused."
     assert notice.decisions == ("Release",)
 
 
@@ -108,7 +108,7 @@ def test_a_plan_that_was_put_aside_offers_to_hand_the_incident_back() -> None:
 
 def test_an_end_says_what_became_of_it() -> None:
     notice = told(incident((NOON, ASKED), (NOON, HEALED)), "Ended")
-    assert (notice.outcome, notice.message) == (Outcome.SELF_HEALED, "Well again by itself; nothing was changed.")
+    assert (notice.outcome, notice.message) == (Outcome.SELF_HEALED, "Recovered without a fix; nothing was changed.")
     assert notice.wanted == ""
 
 

@@ -21,10 +21,10 @@ ALWAYS = {"from": "00:00", "to": "24:00", "severities": []}
     ("spec", "said"),
     [
         ({"notify": [{"destination": "chat"}]}, ""),
-        ({"notify": [{"destination": "caht"}]}, "no destination is called caht"),
-        ({"escalation": [{"after": "5m", "destinations": ["lead"]}]}, "no destination is called lead"),
-        ({"quietHours": [{"timezone": "Europe/Wien", "from": "22:00", "to": "07:00"}]}, "'Europe/Wien' is not known"),
-        ({"quietHours": [ALWAYS]}, "leave no time at which anybody hears of severity Critical, Warning, Info"),
+        ({"notify": [{"destination": "caht"}]}, "unknown destination caht"),
+        ({"escalation": [{"after": "5m", "destinations": ["lead"]}]}, "unknown destination lead"),
+        ({"quietHours": [{"timezone": "Europe/Wien", "from": "22:00", "to": "07:00"}]}, "'Europe/Wien' is unknown"),
+        ({"quietHours": [ALWAYS]}, "cover the whole week, so severity Critical, Warning, Info"),
         ({"escalation": [{"after": "0m", "destinations": ["chat"]}]}, "after is 0"),
     ],
 )
@@ -73,7 +73,7 @@ async def test_each_has_an_answer_also_where_nothing_is_set_up_and_where_it_is_n
         "shop": ("False", "InvalidValue"),
         "newer": ("False", "NotUnderstood"),
     }
-    assert "add what is missing to notifications.destinations of the chart, which is empty" in said["shop"]["message"]
+    assert "add it to the chart's notifications.destinations, which is empty" in said["shop"]["message"]
     assert "spec.notify" in said["newer"]["message"]
     await policies.read()
     assert len(cluster.patches) == 2, "it is said once"

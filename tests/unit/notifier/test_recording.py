@@ -184,7 +184,7 @@ async def test_what_a_sink_has_already_is_left_and_the_rest_follows() -> None:
     await stage.deliver()
     assert list(stage.shelf.kept.values())[:3] == before
     assert len(stage.shelf.kept) == 5
-    assert all("set back" in one for one in await stage.findings())
+    assert all("restored to an older state" in one for one in await stage.findings())
 
 
 async def test_an_event_that_is_refused_holds_up_its_own_incident_only() -> None:

@@ -1,4 +1,4 @@
-"""Where messages to people and tools go: one file per product, each with its ``DRIVER``."""
+"""Notification destinations: one module per product, each exporting a ``DRIVER``."""
 
 from collections.abc import Mapping
 
@@ -20,7 +20,7 @@ from incident_commander.adapters.destinations import (
 from incident_commander.ports import Destination, Driver
 
 BY_FORMAT: Mapping[str, Driver[Destination]] = {"JSON": webhook.DRIVER, "Slack": slack.DRIVER}
-"""By the setting ``NOTIFY_FORMAT``."""
+"""Drivers by the value of ``NOTIFY_FORMAT``."""
 
 _ALL: tuple[Driver[Destination], ...] = (
     slack_app.DRIVER,
@@ -36,5 +36,5 @@ _ALL: tuple[Driver[Destination], ...] = (
     cloudevents.DRIVER,
     webhook.DRIVER,
 )
-DRIVERS: Mapping[str, Driver[Destination]] = {one.name: one for one in _ALL}
-"""By the ``type`` of a destination in ``NOTIFY_DESTINATIONS_FILE``."""
+DRIVERS: Mapping[str, Driver[Destination]] = {driver.name: driver for driver in _ALL}
+"""Drivers by the ``type`` of a destination in ``NOTIFY_DESTINATIONS_FILE``."""

@@ -1,4 +1,4 @@
-"""Messages by Amazon's services."""
+"""The AWS API call shared by the SNS and SES destinations."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from incident_commander.ports import Options
 
 
 async def call(options: Options, service: str, region: str, operation: str, **arguments: Any) -> None:
-    """Hand one over. Raises ``NotDelivered``."""
+    """Call an AWS operation, and raise ``NotDelivered`` if it fails."""
     try:
         await aws.request(options, service, region, operation, arguments, seconds=http.TIMEOUT_SECONDS)
     except aws.ServiceError as error:

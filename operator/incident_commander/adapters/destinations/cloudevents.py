@@ -1,4 +1,4 @@
-"""Any HTTP server that takes CloudEvents, signed so that it can tell from whom they are.
+"""A destination that posts signed CloudEvents to an HTTP endpoint.
 
 https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/formats/json-format.md is the format, and
 https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md the signature.
@@ -24,13 +24,13 @@ from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
 
 _SETTINGS = {
-    "url": "the receiver's address",
-    "urlFile": "a file that holds the address, where that is a secret",
-    "secretFile": "a file that holds the secret for signatures: whsec_ and 24 to 64 random bytes in base64",
+    "url": "the receiver's URL",
+    "urlFile": "a file containing the URL, if the URL is secret",
+    "secretFile": "a file containing the signing secret: whsec_ followed by 24 to 64 random bytes in base64",
 }
 
 
-def _access(options: Options) -> tuple[URL, bytes]:
+def _load_config(options: Options) -> tuple[URL, bytes]:
     url = address(secret(options, "urlFile") if "urlFile" in options else options.get("url", ""))
     try:
         key = base64.b64decode(secret(options, "secretFile").removeprefix("whsec_"), validate=True)
@@ -41,8 +41,8 @@ def _access(options: Options) -> tuple[URL, bytes]:
     return url, key
 
 
-def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
-    url, signing_key = _access(options)
+def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
+    url, signing_key = _load_config(options)
     event = {
         "specversion": "1.0",
         "id": key,
@@ -64,4 +64,6 @@ def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[R
     yield Request(url, body, headers, environment_proxy(url))
 
 
-DRIVER: Driver[Poster] = Driver("cloudevents", _SETTINGS, lambda options: Poster(options, _requests), _access)
+DRIVER: Driver[Poster] = Driver(
+    "cloudevents", _SETTINGS, lambda options: Poster(options, _build_requests), _load_config
+)

@@ -1,4 +1,4 @@
-"""What a message says, the same everywhere: the verdict, what is wanted, and why, in at most 12 lines of plain text."""
+"""The text shared by all destinations: problem, cause, next step and evidence, in at most 12 plain lines."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from incident_commander.ports import Notice
 
 MOST_LINES = 12
 LONGEST_LINE = 500
-_MOST_LINKS, _LONGEST_LINK = 4, 1000
+_MAX_LINKS, _MAX_LINK_LENGTH = 4, 1000
 
 
 class Stage(enum.Enum):
-    """What an event means to those who are called."""
+    """The meaning of an event for on-call, which determines the pager action."""
 
-    CALL = "people are needed"
-    CHANGE = "something was written, and nobody is needed"
-    TAKEN = "somebody takes care"
-    OVER = "it is over"
+    CALL = "action required"
+    CHANGE = "informational change"
+    TAKEN = "acknowledged"
+    OVER = "resolved"
 
 
 class Tone(enum.Enum):
-    """How a message looks: its colour, where a product has some."""
+    """The colour of a notification, for products that support one."""
 
     URGENT = "red"
     PRESSING = "orange"
@@ -37,87 +37,87 @@ class Tone(enum.Enum):
 
 _EVENTS: Mapping[str, tuple[str, Stage]] = {
     "ApprovalRequired": ("Approval needed", Stage.CALL),
-    "Escalated": ("Needs people", Stage.CALL),
+    "Escalated": ("Action required", Stage.CALL),
     "Recommended": ("Recommended", Stage.CALL),
     "Opened": ("New incident", Stage.CALL),
     "Reminder": ("Still waiting", Stage.CALL),
-    "Digest": ("Many at once", Stage.CALL),
-    "Acting": ("Being fixed", Stage.CHANGE),
+    "Digest": ("Digest", Stage.CALL),
+    "Acting": ("Applying fix", Stage.CHANGE),
     "Undone": ("Fix undone", Stage.CHANGE),
-    "Claimed": ("Taken over", Stage.TAKEN),
+    "Claimed": ("Claimed", Stage.TAKEN),
     "Silenced": ("Silenced", Stage.TAKEN),
     "Recovered": ("Recovered", Stage.OVER),
-    "Ended": ("Over", Stage.OVER),
+    "Ended": ("Closed", Stage.OVER),
     "Report": ("Report", Stage.CHANGE),
 }
 _OUTCOME_LABELS = {outcome.value: text.label for outcome, text in OUTCOMES.items()}
-_TYPED = ("Undo", "Claim")
-"""What else of the decisions is typed; there is more to say than commands."""
-_OVER = ("Resolved", "Closed")
-"""Phases after which the report has the whole story. Not everybody can be sent the file."""
-_NOT_WELL = {"Recommended": "Recommended"} | dict.fromkeys(("Escalated", "Expired"), "Escalated")
+_COMMAND_DECISIONS = ("Undo", "Claim")
+"""Decisions, besides approve and reject, that are shown as commands. The rest are omitted to save lines."""
+_FINISHED_PHASES = ("Resolved", "Closed")
+"""Phases in which the report command is shown, because not every destination accepts attachments."""
+_UNRESOLVED_OUTCOME_EVENTS = {"Recommended": "Recommended"} | dict.fromkeys(("Escalated", "Expired"), "Escalated")
 _USER_DECISIONS = ("Rejected", "RolledBack")
 
 
 def meaning(notice: Notice) -> tuple[str, Stage]:
-    """What people read first, and what it means to them. An end that leaves them something to do silences no pager."""
+    """Return the notification's title and stage. An outcome that still needs action does not resolve a page."""
     event = notice.event
     if event == "Ended":
-        event = "Escalated" if notice.phase == "Escalated" else _NOT_WELL.get(notice.outcome, event)
+        event = "Escalated" if notice.phase == "Escalated" else _UNRESOLVED_OUTCOME_EVENTS.get(notice.outcome, event)
     title, stage = _EVENTS.get(event, (str(event), Stage.CALL))
     if event == "Ended":
         return _OUTCOME_LABELS.get(notice.outcome, title), Stage.TAKEN if notice.outcome in _USER_DECISIONS else stage
     if notice.informational:
-        return title, Stage.OVER if notice.phase in _OVER else Stage.CHANGE
+        return title, Stage.OVER if notice.phase in _FINISHED_PHASES else Stage.CHANGE
     return title, stage
 
 
 @dataclass(frozen=True, slots=True)
 class Content:
-    """Lines without markup: a product that has some escapes them. In all they are ``MOST_LINES`` at most."""
+    """A notification as at most ``MOST_LINES`` lines of plain text. Each destination escapes its own markup."""
 
     stage: Stage
     tone: Tone
     verdict: str
     message: str
-    """The verdict in a sentence or two."""
+    """The cause or result, in a sentence or two."""
     wanted: str
-    """What is wanted of people, or what happens next; may be empty."""
+    """The next step for on-call or for the operator; may be empty."""
     facts: tuple[tuple[str, str], ...]
-    """What a line is, and the line. Of a digest, each Incident without saying what it is."""
+    """Pairs of label and text. A digest lists its Incidents without labels."""
     about: str
-    """How bad it is, and which Incident."""
+    """The footer: severity, impact, Incident and alert."""
     commands: tuple[str, ...]
     links: tuple[tuple[str, str], ...]
 
     def text(self, most: int = 20_000, inert: Callable[[str], str] = str) -> str:
-        """All of it; where that is longer than ``most`` characters without links and facts, the last ones first.
+        """Render the text. Above ``most`` characters, drop the links and then facts, last first.
 
-        ``inert`` takes the meaning from what a product would read as markup. Addresses stay as they are.
+        ``inert`` escapes the destination's markup. It is not applied to URLs.
         """
         facts = [inert(f"{name}: {line}" if name else line) for name, line in self.facts]
-        rest = [*facts, " · ".join(f"{name}: {address}" for name, address in self.links)]
+        optional_lines = [*facts, " · ".join(f"{name}: {address}" for name, address in self.links)]
         before, after = (self.verdict, self.message, self.wanted), (self.about, *self.commands)
         while True:
-            said = "\n".join(filter(None, [*map(inert, before), *rest, *map(inert, after)]))
-            if len(said) <= most or not rest:
-                return said
-            rest.pop()
+            rendered = "\n".join(filter(None, [*map(inert, before), *optional_lines, *map(inert, after)]))
+            if len(rendered) <= most or not optional_lines:
+                return rendered
+            optional_lines.pop()
 
 
 def content(notice: Notice, *, buttons: bool = False) -> Content:
-    """``buttons``: what can be decided is not typed, but pressed."""
+    """Build the content of a notification. With ``buttons``, omit the commands for decisions."""
     title, stage = meaning(notice)
     cause = notice.cause if notice.cause != Cause.UNKNOWN else ""
-    what = ", ".join(filter(None, [cause or notice.alert, notice.target or notice.name]))
-    where = f" in {notice.namespace}" if notice.namespace else ""
-    where += f" ({notice.cluster})" if notice.cluster else ""
-    # The plan is told once, where the message repeats it.
+    subject = ", ".join(filter(None, [cause or notice.alert, notice.target or notice.name]))
+    location = f" in {notice.namespace}" if notice.namespace else ""
+    location += f" ({notice.cluster})" if notice.cluster else ""
+    # The plan has its own line, so remove it from the message.
     message = line(notice.message.replace(notice.plan, "").strip(" :") if notice.plan else notice.message)
-    if message.partition(" ")[0].isalpha():  # a sentence, and no name of an object
+    if message.partition(" ")[0].isalpha():  # Capitalise a word, but not an object name.
         message = message[:1].upper() + message[1:]
-    wanted = line(notice.wanted) or _deadline(notice)
-    typed = tuple(commands(notice)[: 1 if buttons else None])
+    next_step = line(notice.wanted) or _describe_deadline(notice)
+    command_lines = tuple(commands(notice)[: 1 if buttons else None])
     facts = {
         "Plan": [notice.plan],
         "Blast radius": [notice.blast_radius],
@@ -126,39 +126,45 @@ def content(notice: Notice, *, buttons: bool = False) -> Content:
         "Change": list(notice.changes),
         "Votes": [notice.votes],
     }
-    links = [(line(name, 40), address) for name, address in notice.links if _leads_somewhere(address)][:_MOST_LINKS]
+    links = [(line(name, 40), address) for name, address in notice.links if _is_web_url(address)][:_MAX_LINKS]
     incident = f"{notice.namespace}/{notice.name}"
-    about = [notice.severity, notice.impact, incident, notice.alert] if notice.name else []
+    footer = [notice.severity, notice.impact, incident, notice.alert] if notice.name else []
     return Content(
         stage=stage,
-        tone=_tone(stage, notice.severity),
-        verdict=line(f"{'TEST, ' if notice.test else ''}{title}: {what}{where}"),
+        tone=_select_tone(stage, notice.severity),
+        verdict=line(f"{'TEST, ' if notice.test else ''}{title}: {subject}{location}"),
         message=message,
-        wanted=wanted,
-        facts=_fitting(facts, MOST_LINES - 1 - sum(map(bool, (message, wanted, links, about))) - len(typed)),
-        about=line(" · ".join(filter(None, about))),
-        commands=typed,
+        wanted=next_step,
+        facts=_trim_facts(
+            facts, MOST_LINES - 1 - sum(map(bool, (message, next_step, links, footer))) - len(command_lines)
+        ),
+        about=line(" · ".join(filter(None, footer))),
+        commands=command_lines,
         links=tuple(links),
     )
 
 
 def commands(notice: Notice) -> list[str]:
-    """What a person can type about it. A digest is about many."""
+    """Return the kubectl commands that apply to the Incident. A digest has none."""
     if not notice.name:
         return []
-    about = f"{notice.name} -n {notice.namespace}"
-    now = ("Approve", "Reject") if notice.act_by is not None else tuple(filter(_TYPED.__contains__, notice.decisions))
-    report = ("Report",) if notice.phase in _OVER else ()
-    return [f"kubectl incident {decision.lower()} {about}" for decision in ("Show", *now, *report)]
+    arguments = f"{notice.name} -n {notice.namespace}"
+    decisions = (
+        ("Approve", "Reject")
+        if notice.act_by is not None
+        else tuple(filter(_COMMAND_DECISIONS.__contains__, notice.decisions))
+    )
+    report = ("Report",) if notice.phase in _FINISHED_PHASES else ()
+    return [f"kubectl incident {decision.lower()} {arguments}" for decision in ("Show", *decisions, *report)]
 
 
 def line(text: str, most: int = LONGEST_LINE) -> str:
-    """One line of visible characters: neither a header nor the direction of writing can be changed from inside."""
+    """Reduce text to one printable line, which prevents header injection and bidirectional overrides."""
     plain = "".join(character for character in " ".join(text.split()) if character.isprintable())
     return plain if len(plain) <= most else f"{plain[: most - 1].rstrip()}…"
 
 
-def _tone(stage: Stage, severity: str) -> Tone:
+def _select_tone(stage: Stage, severity: str) -> Tone:
     if stage is Stage.OVER:
         return Tone.GOOD
     if stage is not Stage.CALL or severity == "Info":
@@ -166,29 +172,31 @@ def _tone(stage: Stage, severity: str) -> Tone:
     return Tone.URGENT if severity == "Critical" else Tone.PRESSING
 
 
-def _deadline(notice: Notice) -> str:
+def _describe_deadline(notice: Notice) -> str:
     if notice.act_by is None:
         return ""
     day = "" if notice.act_by.date() == notice.at.date() else "%Y-%m-%d "
-    return f"Decide until {notice.act_by.strftime(f'{day}%H:%M')} UTC; after that nothing is done."
+    return f"Approve or reject by {notice.act_by.strftime(f'{day}%H:%M')} UTC, or the plan expires."
 
 
-def _fitting(facts: Mapping[str, list[str]], room: int) -> tuple[tuple[str, str], ...]:
-    """As many lines as there is room for: of those of a kind the last ones go first, then the last kind."""
-    told = {name: kept for name, lines in facts.items() if (kept := [one for one in map(line, lines) if one])}
-    had = {name: len(lines) for name, lines in told.items()}
-    while sum(map(len, told.values())) > room:
-        max(reversed(told.values()), key=len).pop()
-    for name, lines in told.items():
-        if lines and (left := had[name] - len(lines)):
-            lines[-1] += f" (and {left} more)"
-    return tuple((name, one) for name, lines in told.items() for one in lines)
+def _trim_facts(facts: Mapping[str, list[str]], max_lines: int) -> tuple[tuple[str, str], ...]:
+    """Trim the facts to ``max_lines``, dropping from the label with the most lines and, on a tie, the last label."""
+    by_label = {
+        name: non_empty for name, lines in facts.items() if (non_empty := [text for text in map(line, lines) if text])
+    }
+    counts = {name: len(lines) for name, lines in by_label.items()}
+    while sum(map(len, by_label.values())) > max_lines:
+        max(reversed(by_label.values()), key=len).pop()
+    for name, lines in by_label.items():
+        if lines and (omitted := counts[name] - len(lines)):
+            lines[-1] += f" (and {omitted} more)"
+    return tuple((name, text) for name, lines in by_label.items() for text in lines)
 
 
-def _leads_somewhere(address: str) -> bool:
-    """Only the web: other schemes start programs on the reader's machine."""
+def _is_web_url(address: str) -> bool:
+    """Return True for a valid HTTP(S) URL. Other schemes can launch applications on the reader's machine."""
     try:
-        to_web = URL(address).scheme in ("http", "https") and bool(URL(address).host)
-        return to_web and len(address) <= _LONGEST_LINK and address.isprintable()
+        is_http = URL(address).scheme in ("http", "https") and bool(URL(address).host)
+        return is_http and len(address) <= _MAX_LINK_LENGTH and address.isprintable()
     except ValueError:
         return False

@@ -1,4 +1,4 @@
-"""Messages as POST requests: bounded in time, to nobody else, and with a reason where they are refused."""
+"""Delivery by HTTP POST, with a timeout and without following redirects."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ from incident_commander.ports import Notice, Options
 
 TIMEOUT_SECONDS = 10
 MAX_RECEIPT_BYTES = 16_384
-_LARGEST_ANSWER = 300
-"""Bytes of a refusal that are logged."""
-_PASSING = (408, 429)
-"""Too slow, and too many: the same request may be taken later."""
+_MAX_ERROR_BODY_BYTES = 300
+"""How much of an error response is logged."""
+_RETRYABLE_STATUSES = (408, 429)
+"""Request Timeout and Too Many Requests: the same request may succeed later."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,17 +38,17 @@ class Request:
 
 
 def api_call(address: URL, body: Mapping[str, Any], **headers: str) -> Request:
-    """JSON for a service outside, by the proxy that the environment names. In headers ``_`` stands for a hyphen."""
-    named = {name.replace("_", "-"): value for name, value in headers.items()}
+    """Build a JSON request that uses the environment's proxy. Underscores in header names become hyphens."""
+    extra_headers = {name.replace("_", "-"): value for name, value in headers.items()}
     text = json.dumps(body, ensure_ascii=False).encode()
-    return Request(address, text, {"Content-Type": "application/json", **named}, environment_proxy(address))
+    return Request(address, text, {"Content-Type": "application/json", **extra_headers}, environment_proxy(address))
 
 
 class Poster:
-    """``ports.Destination`` of a product for which each message is one POST or several.
+    """A ``ports.Destination`` that sends each notification as one or more POST requests.
 
-    ``requests`` makes them of the options, the message, its key, and whether there was one before about the same
-    Incident. It may raise ``ConfigurationError``.
+    ``requests`` builds them from the options, the notice, its idempotency key, and whether it follows an earlier notice
+    about the same Incident. It may raise ``ConfigurationError``.
     """
 
     def __init__(self, options: Options, requests: Callable[[Options, Notice, str, bool], Iterable[Request]]) -> None:
@@ -59,7 +59,7 @@ class Poster:
         """See ``ports.Destination``."""
         try:
             requests = list(self._requests(self._options, notice, key, thread != ""))
-        except ConfigurationError as error:  # a Secret that is being rotated may be right for the next try
+        except ConfigurationError as error:  # Retryable: the Secret may be in the middle of a rotation.
             raise NotDelivered(str(error)) from error
         for request in requests:
             receipt = await _post(request)
@@ -71,31 +71,31 @@ class Poster:
 async def _post(request: Request) -> bytes:
     """Send the request, and return the response body if delivery has yet to be confirmed."""
     host = request.address.host
-    patience = aiohttp.ClientTimeout(total=TIMEOUT_SECONDS)
+    timeout = aiohttp.ClientTimeout(total=TIMEOUT_SECONDS)
     try:
-        # Following a redirect would hand the message to somebody whom nobody has named.
+        # A redirect would send the notification to a host that was not configured.
         async with (
-            aiohttp.ClientSession(timeout=patience) as session,
+            aiohttp.ClientSession(timeout=timeout) as session,
             session.post(
                 request.address, data=request.body, headers=request.headers, proxy=request.proxy, allow_redirects=False
-            ) as answer,
+            ) as response,
         ):
-            if 200 <= answer.status < 300:
-                return await body_of(answer, MAX_RECEIPT_BYTES) if request.confirm and answer.status == 202 else b""
-            said = (await body_of(answer, _LARGEST_ANSWER)).decode(errors="replace")
+            if 200 <= response.status < 300:
+                return await body_of(response, MAX_RECEIPT_BYTES) if request.confirm and response.status == 202 else b""
+            detail = (await body_of(response, _MAX_ERROR_BODY_BYTES)).decode(errors="replace")
             raise NotDelivered(
-                f"{host} answered {answer.status}: {said}",
-                final=answer.status not in _PASSING and answer.status < 500,
-                retry_after=seconds(answer.headers.get("Retry-After", "")),
+                f"{host} returned HTTP {response.status}: {detail}",
+                final=response.status not in _RETRYABLE_STATUSES and response.status < 500,
+                retry_after=seconds(response.headers.get("Retry-After", "")),
             )
     except TimeoutError as error:
-        raise NotDelivered(f"{host} did not answer within {TIMEOUT_SECONDS} s") from error
+        raise NotDelivered(f"{host} did not respond within {TIMEOUT_SECONDS} s") from error
     except (aiohttp.ClientError, OSError, ValueError) as error:
         raise NotDelivered(f"{host}: {type(error).__name__}") from error
 
 
 def seconds(retry_after: str) -> float:
-    """Retry-After is a number of seconds or a date (RFC 9110 §10.2.3); 0 for what is neither."""
+    """Parse Retry-After, which is seconds or a date (RFC 9110 §10.2.3). Return 0 if it is invalid."""
     if retry_after.isascii() and retry_after.isdigit():
         return float(retry_after)
     try:

@@ -1,4 +1,4 @@
-"""Opsgenie: an alert for each Incident, with what happens next as its notes.
+"""Opsgenie: one alert per Incident, with updates added as notes.
 
 https://docs.opsgenie.com/docs/alert-api has the fields and their limits. Atlassian ends Opsgenie in April 2027; its
 successor in Jira takes the same requests (``jira.py``).
@@ -25,10 +25,10 @@ from incident_commander.adapters.options import address, secret
 from incident_commander.errors import NotDelivered
 from incident_commander.ports import Driver, Notice, Options
 
-_LONGEST_MESSAGE = 130
-_LONGEST_DESCRIPTION = 15_000
-_LONGEST_ENTITY = 512
-_LONGEST_TAG = 50
+_MAX_MESSAGE_LENGTH = 130
+_MAX_DESCRIPTION_LENGTH = 15_000
+_MAX_ENTITY_LENGTH = 512
+_MAX_TAG_LENGTH = 50
 _PRIORITIES = {"Critical": "P1", "Warning": "P3"}
 _STEPS = {Stage.TAKEN: "acknowledge", Stage.CHANGE: "notes", Stage.OVER: "close"}
 _POLL_SECONDS = 0.4
@@ -39,43 +39,43 @@ _log = structlog.get_logger("incident_commander.notifier")
 
 
 def alerts(name: str, key_of: str, url: str, url_for: str) -> Driver[Poster]:
-    """A service that takes Opsgenie's alerts at ``url``."""
-    settings = {"apiKeyFile": f"a file that holds {key_of}", "url": f"the API's address; {url_for}"}
+    """Build the driver for a service that implements the Opsgenie Alert API at ``url``."""
+    settings = {"apiKeyFile": f"a file containing {key_of}", "url": f"the API URL; {url_for}"}
 
     def access(options: Options) -> tuple[URL, str]:
         return address(options.get("url", url)), secret(options, "apiKeyFile")
 
-    return Driver(name, settings, lambda options: Poster(options, _requests(access)), access)
+    return Driver(name, settings, lambda options: Poster(options, _make_request_builder(access)), access)
 
 
-def _requests(
+def _make_request_builder(
     access: Callable[[Options], tuple[URL, str]],
 ) -> Callable[[Options, Notice, str, bool], Iterator[Request]]:
     def requests(options: Options, notice: Notice, key: str, follows: bool) -> Iterator[Request]:
         url, api_key = access(options)
-        said = content(notice)
-        text = said.text(_LONGEST_DESCRIPTION, _tagless)
+        notification = content(notice)
+        text = notification.text(_MAX_DESCRIPTION_LENGTH, _escape_tags)
         alias = (notice.uid or key).replace("/", "-")
         alert = url / "v2/alerts" / alias
 
         def call(to: URL, **body: object) -> Request:
             return api_call(to, {"source": "Incident Commander", **body}, Authorization=f"GenieKey {api_key}")
 
-        if said.stage is Stage.CALL:
+        if notification.stage is Stage.CALL:
             create = call(
                 url / "v2/alerts",
-                message=line(_tagless(said.verdict), _LONGEST_MESSAGE),
+                message=line(_escape_tags(notification.verdict), _MAX_MESSAGE_LENGTH),
                 alias=alias,
                 description=text,
-                entity=line(notice.target, _LONGEST_ENTITY),
+                entity=line(notice.target, _MAX_ENTITY_LENGTH),
                 priority=_PRIORITIES.get(notice.severity, "P5"),
-                tags=[line(tag, _LONGEST_TAG) for tag in (notice.namespace, notice.cause, notice.alert) if tag],
+                tags=[line(tag, _MAX_TAG_LENGTH) for tag in (notice.namespace, notice.cause, notice.alert) if tag],
             )
             seconds = TIMEOUT_SECONDS if notice.test or notice.event == "Test" else _CONFIRM_SECONDS
             yield replace(create, confirm=partial(_confirm_creation, seconds))
-        if said.stage is not Stage.CALL or follows:
-            # An open alert keeps the text that it was made with.
-            step = _STEPS.get(said.stage, "notes")
+        if notification.stage is not Stage.CALL or follows:
+            # Creating an open alert again does not update its text, so add a note.
+            step = _STEPS.get(notification.stage, "notes")
             yield call((alert / step).with_query(identifierType="alias"), note=text)
 
     return requests
@@ -101,8 +101,8 @@ async def _confirm_creation(seconds: float, request: Request, receipt: bytes) ->
     _log.warning("An alert was accepted, but its creation could not be confirmed", host=request.address.host)
 
 
-def _tagless(text: str) -> str:
-    """Both show HTML: what would begin a tag gets another sign."""
+def _escape_tags(text: str) -> str:
+    """Replace ``<`` at the start of a tag with a lookalike, because Opsgenie and Jira render HTML."""
     return re.sub(r"<(?=[a-zA-Z/!?])", "\N{SINGLE LEFT-POINTING ANGLE QUOTATION MARK}", text)
 
 

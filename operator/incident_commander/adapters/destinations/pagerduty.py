@@ -1,6 +1,6 @@
-"""PagerDuty's Events API v2: an alert for each Incident, and a change event for each thing that was written.
+"""PagerDuty's Events API v2: one alert per Incident, and a change event for each fix or undo.
 
-https://developer.pagerduty.com/docs/events-api-v2-overview has the fields, their limits and the answers.
+https://developer.pagerduty.com/docs/events-api-v2-overview has the fields, their limits and the responses.
 """
 
 from __future__ import annotations
@@ -16,34 +16,34 @@ from incident_commander.adapters.options import address, secret
 from incident_commander.api.meta import format_time
 from incident_commander.ports import Driver, Notice, Options
 
-_LONGEST_SUMMARY = 1024
+_MAX_SUMMARY_LENGTH = 1024
 _SETTINGS = {
-    "routingKeyFile": "a file that holds the integration key of a service (Events API v2)",
-    "url": "the API's address; https://events.eu.pagerduty.com in the EU",
+    "routingKeyFile": "a file containing the integration key of a service (Events API v2)",
+    "url": "the API URL; https://events.eu.pagerduty.com in the EU",
 }
 _ACTIONS = {Stage.CALL: "trigger", Stage.TAKEN: "acknowledge", Stage.OVER: "resolve"}
 
 
-def _access(options: Options) -> tuple[URL, str]:
+def _load_config(options: Options) -> tuple[URL, str]:
     return address(options.get("url", "https://events.pagerduty.com")), secret(options, "routingKeyFile")
 
 
-def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
-    url, routing_key = _access(options)
-    said = content(notice)
+def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
+    url, routing_key = _load_config(options)
+    notification = content(notice)
     payload = {
-        "summary": line(said.verdict, _LONGEST_SUMMARY),
+        "summary": line(notification.verdict, _MAX_SUMMARY_LENGTH),
         "source": line("/".join(filter(None, [notice.namespace, notice.target or notice.name]))),
         "timestamp": format_time(notice.at),
-        "custom_details": _details(said),
+        "custom_details": _build_details(notification),
     }
-    links = [{"href": href, "text": text} for text, href in said.links]
-    if said.stage is Stage.CHANGE:
+    links = [{"href": href, "text": text} for text, href in notification.links]
+    if notification.stage is Stage.CHANGE:
         yield api_call(url / "v2/change/enqueue", {"routing_key": routing_key, "payload": payload, "links": links})
         return
     event: dict[str, Any] = {
         "routing_key": routing_key,
-        "event_action": _ACTIONS[said.stage],
+        "event_action": _ACTIONS[notification.stage],
         "dedup_key": notice.uid or key,
         "payload": {
             **payload,
@@ -58,14 +58,14 @@ def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[R
     yield api_call(url / "v2/enqueue", event)
 
 
-def _details(said: Content) -> dict[str, str]:
-    """A table of names and texts, as the page of an alert shows it."""
-    details = {"Verdict": said.message, "Wanted": said.wanted}
-    for name, text in said.facts:
+def _build_details(notification: Content) -> dict[str, str]:
+    """Build ``custom_details``, which PagerDuty shows as a table on the alert's page."""
+    details = {"Verdict": notification.message, "Wanted": notification.wanted}
+    for name, text in notification.facts:
         kind = name or "Incidents"
         details[kind] = "\n".join(filter(None, [details.get(kind), text]))
-    details |= {"Incident": said.about, "Commands": "\n".join(said.commands)}
+    details |= {"Incident": notification.about, "Commands": "\n".join(notification.commands)}
     return {name: text for name, text in details.items() if text}
 
 
-DRIVER: Driver[Poster] = Driver("pagerduty", _SETTINGS, lambda options: Poster(options, _requests), _access)
+DRIVER: Driver[Poster] = Driver("pagerduty", _SETTINGS, lambda options: Poster(options, _build_requests), _load_config)

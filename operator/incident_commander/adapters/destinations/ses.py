@@ -1,7 +1,6 @@
-"""Amazon SES: the same e-mails as over SMTP, by Amazon's API.
+"""Amazon SES: the same e-mails as over SMTP, sent through the AWS API.
 
-https://docs.aws.amazon.com/ses/latest/dg/header-fields.html: SES gives each message an ID of its own, and leaves what
-it refers to.
+SES replaces Message-ID but preserves References: https://docs.aws.amazon.com/ses/latest/dg/header-fields.html
 """
 
 from __future__ import annotations
@@ -13,7 +12,7 @@ from incident_commander.adapters.options import required
 from incident_commander.ports import Driver, File, Notice, Options
 
 _SETTINGS = {
-    "region": "where SES is used, for example eu-central-1",
+    "region": "the AWS region, for example eu-central-1",
     "from": "the sender's address, which SES has verified",
     "to": "one address or several, separated by commas or semicolons",
     **aws.SETTINGS,
@@ -21,7 +20,7 @@ _SETTINGS = {
 
 
 class SesMail:
-    """``ports.Destination``."""
+    """A ``ports.Destination`` that sends e-mail through SES."""
 
     def __init__(self, options: Options) -> None:
         self._options = options
@@ -32,23 +31,23 @@ class SesMail:
         return notice.uid
 
     async def attach(self, file: File, notice: Notice, key: str, thread: str) -> None:
-        """See ``ports.TakesFiles``: a mail that belongs to the others."""
+        """Send the file in the Incident's e-mail thread. See ``ports.TakesFiles``."""
         await self._send(notice, key, file)
 
     async def _send(self, notice: Notice, key: str, file: File | None) -> None:
         sender, to = people(self._options)
         raw = message(notice, key, sender, to, file).as_bytes()
-        recipients = {"ToAddresses": [one.addr_spec for one in to]}
+        recipients = {"ToAddresses": [address.addr_spec for address in to]}
         region = self._options["region"]
         await amazon.call(
             self._options, "sesv2", region, "send_email", Destination=recipients, Content={"Raw": {"Data": raw}}
         )
 
 
-def _check(options: Options) -> None:
+def _validate_options(options: Options) -> None:
     aws.check(options)
     required(options, "region")
     people(options)
 
 
-DRIVER: Driver[SesMail] = Driver("ses", _SETTINGS, SesMail, _check)
+DRIVER: Driver[SesMail] = Driver("ses", _SETTINGS, SesMail, _validate_options)

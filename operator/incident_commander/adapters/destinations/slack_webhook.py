@@ -1,4 +1,4 @@
-"""Incoming webhooks as Slack has them, which Mattermost, Rocket.Chat and many relays understand as well."""
+"""Slack incoming webhooks, which Mattermost, Rocket.Chat and many relays also accept."""
 
 from __future__ import annotations
 
@@ -9,25 +9,27 @@ from incident_commander.adapters.destinations.http import Poster
 from incident_commander.adapters.destinations.webhook import SETTINGS, check, webhook
 from incident_commander.ports import Driver, Notice
 
-_LONGEST_TEXT = 3500
-"""Mattermost cuts at 4000 where its database is old."""
-_MEANING = re.compile(r"(?<!\w)[*_~@]+(?=\w)|^#+|`")
-"""What begins bold text, a mention, a heading or code."""
-_TO_WIDE = 0xFEE0
-"""From a sign of ASCII to the one that looks the same and means nothing."""
+_MAX_TEXT_LENGTH = 3500
+"""Mattermost truncates at 4000 characters with older database schemas."""
+_MARKUP = re.compile(r"(?<!\w)[*_~@]+(?=\w)|^#+|`")
+"""Characters that start bold text, a mention, a heading or code."""
+_FULL_WIDTH_OFFSET = 0xFEE0
+"""Offset from an ASCII character to its full-width lookalike, which is not markup."""
 
 
 def body(notice: Notice) -> dict[str, str]:
-    """``text`` alone: every compatible receiver shows it."""
-    said = content(notice)
-    typed = "\n".join(said.commands)
-    verdict, _, rest = said.text(_LONGEST_TEXT, _inert).removesuffix(typed).strip().partition("\n")
-    # What stands behind the first ``` is to Markdown the name of a language, and not shown.
-    return {"text": "\n".join(filter(None, [f"*{verdict}*", rest, typed and f"```\n{typed}\n```"]))}
+    """Build a payload with only ``text``, which every Slack-compatible receiver displays."""
+    notification = content(notice)
+    command_lines = "\n".join(notification.commands)
+    verdict, _, rest = (
+        notification.text(_MAX_TEXT_LENGTH, _escape_markup).removesuffix(command_lines).strip().partition("\n")
+    )
+    # Markdown treats text on the opening fence's line as a language name and hides it.
+    return {"text": "\n".join(filter(None, [f"*{verdict}*", rest, command_lines and f"```\n{command_lines}\n```"]))}
 
 
-def _inert(text: str) -> str:
-    wide = _MEANING.sub(lambda found: "".join(chr(ord(sign) + _TO_WIDE) for sign in found[0]), text)
+def _escape_markup(text: str) -> str:
+    wide = _MARKUP.sub(lambda match: "".join(chr(ord(char) + _FULL_WIDTH_OFFSET) for char in match[0]), text)
     return wide.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;").replace("](", "] (")
 
 

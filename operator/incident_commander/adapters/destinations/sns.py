@@ -14,50 +14,50 @@ from incident_commander.adapters.options import required
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
 
-_LONGEST_SUBJECT = 99
+_MAX_SUBJECT_LENGTH = 99
 _SETTINGS = {"topic": "the topic's ARN", **aws.SETTINGS}
 _ARN = re.compile(r"arn:[a-z-]+:sns:([a-z0-9-]+):\d{12}:[\w-]{1,256}(\.fifo)?", re.ASCII)
 
 
 class Topic:
-    """``ports.Destination``."""
+    """A ``ports.Destination`` that publishes to an SNS topic."""
 
     def __init__(self, options: Options) -> None:
         self._options = options
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
-        """See ``ports.Destination``. A FIFO topic drops what it has already, and keeps the order of an Incident."""
-        topic, region = _topic(self._options)
-        said = content(notice)
+        """Publish the notice. A FIFO topic deduplicates by key and preserves the order within an Incident."""
+        topic, region = _parse_topic(self._options)
+        notification = content(notice)
         attributes = {"event": notice.event, "namespace": notice.namespace, "severity": notice.severity}
-        in_order = {"MessageGroupId": notice.uid or key, "MessageDeduplicationId": key} if ".fifo" in topic else {}
+        fifo_fields = {"MessageGroupId": notice.uid or key, "MessageDeduplicationId": key} if ".fifo" in topic else {}
         await amazon.call(
             self._options,
             "sns",
             region,
             "publish",
             TopicArn=topic,
-            Subject=line(said.verdict, _LONGEST_SUBJECT),
-            Message=said.text(),
+            Subject=line(notification.verdict, _MAX_SUBJECT_LENGTH),
+            Message=notification.text(),
             MessageAttributes={
                 name: {"DataType": "String", "StringValue": value} for name, value in attributes.items() if value
             },
-            **in_order,
+            **fifo_fields,
         )
         return ""
 
 
-def _topic(options: Options) -> tuple[str, str]:
-    """The ARN, and the region in it."""
-    found = _ARN.fullmatch(required(options, "topic"))
-    if found is None:
-        raise ConfigurationError(f"topic is {options['topic']!r}, which is no ARN of an SNS topic")
-    return found[0], found[1]
+def _parse_topic(options: Options) -> tuple[str, str]:
+    """Return the topic's ARN and region."""
+    match = _ARN.fullmatch(required(options, "topic"))
+    if match is None:
+        raise ConfigurationError(f"topic is {options['topic']!r}, which is not the ARN of an SNS topic")
+    return match[0], match[1]
 
 
-def _check(options: Options) -> None:
+def _validate_options(options: Options) -> None:
     aws.check(options)
-    _topic(options)
+    _parse_topic(options)
 
 
-DRIVER: Driver[Topic] = Driver("sns", _SETTINGS, Topic, _check)
+DRIVER: Driver[Topic] = Driver("sns", _SETTINGS, Topic, _validate_options)

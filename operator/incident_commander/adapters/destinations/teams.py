@@ -1,4 +1,4 @@
-"""Microsoft Teams by a workflow that posts what it is sent: an Adaptive Card.
+"""Microsoft Teams: an Adaptive Card posted through a workflow webhook.
 
 https://learn.microsoft.com/microsoftteams/platform/webhooks-and-connectors/how-to/connectors-using says what workflows
 take, and https://adaptivecards.io/explorer the elements. Only text runs are used: Teams reads no Markdown in them.
@@ -18,59 +18,64 @@ from incident_commander.adapters.options import address, secret
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
 
-_SETTINGS = {"urlFile": "a file that holds the address of the workflow"}
+_SETTINGS = {"urlFile": "a file containing the workflow's URL"}
 _STYLES = {Tone.URGENT: "attention", Tone.PRESSING: "warning", Tone.CALM: "accent", Tone.GOOD: "good"}
 
 
-def _address(options: Options) -> URL:
-    found = address(secret(options, "urlFile"), "urlFile")
-    if (found.host or "").endswith("webhook.office.com"):
-        raise ConfigurationError("urlFile names an Office connector, which Microsoft has retired: make a workflow")
-    return found
+def _load_url(options: Options) -> URL:
+    url = address(secret(options, "urlFile"), "urlFile")
+    if (url.host or "").endswith("webhook.office.com"):
+        raise ConfigurationError("urlFile names an Office connector, which Microsoft has retired: create a workflow")
+    return url
 
 
-def _requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
+def _build_requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
     card = {
         "$schema": "http://adaptivecards.io/schemas/adaptive-card.json",
         "type": "AdaptiveCard",
         "version": "1.4",
         "msteams": {"width": "Full"},
-        **_card(notice),
+        **_build_card(notice),
     }
     attachment = {"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": None, "content": card}
-    yield api_call(_address(options), {"type": "message", "attachments": [attachment]})
+    yield api_call(_load_url(options), {"type": "message", "attachments": [attachment]})
 
 
-def _card(notice: Notice) -> dict[str, Any]:
-    said = content(notice)
-    verdict = _lines([_run(said.verdict, weight="Bolder", size="Medium")])
+def _build_card(notice: Notice) -> dict[str, Any]:
+    notification = content(notice)
+    verdict = _build_block([_build_run(notification.verdict, weight="Bolder", size="Medium")])
     body = [
-        {"type": "Container", "style": _STYLES[said.tone], "bleed": True, "items": [verdict]},
-        *_facts(said),
-        *([_lines([_run(said.about, isSubtle=True, size="Small")])] if said.about else []),
-        *(_lines([_run(command, fontType="Monospace", size="Small")], spacing="Small") for command in said.commands),
+        {"type": "Container", "style": _STYLES[notification.tone], "bleed": True, "items": [verdict]},
+        *_build_fact_blocks(notification),
+        *([_build_block([_build_run(notification.about, isSubtle=True, size="Small")])] if notification.about else []),
+        *(
+            _build_block([_build_run(command, fontType="Monospace", size="Small")], spacing="Small")
+            for command in notification.commands
+        ),
     ]
-    links = [{"type": "Action.OpenUrl", "title": name, "url": href} for name, href in said.links]
+    links = [{"type": "Action.OpenUrl", "title": name, "url": href} for name, href in notification.links]
     return {"body": body, "actions": links}
 
 
-def _facts(said: Content) -> Iterator[dict[str, Any]]:
-    if said.message:
-        yield _lines([_run(said.message)])
-    if said.wanted:
-        yield _lines([_run(said.wanted, weight="Bolder")], spacing="Small")
-    for name, text in said.facts:
+def _build_fact_blocks(notification: Content) -> Iterator[dict[str, Any]]:
+    if notification.message:
+        yield _build_block([_build_run(notification.message)])
+    if notification.wanted:
+        yield _build_block([_build_run(notification.wanted, weight="Bolder")], spacing="Small")
+    for name, text in notification.facts:
         font = {"fontType": "Monospace"} if name == "Change" else {}
-        yield _lines([*([_run(f"{name}: ", weight="Bolder")] if name else []), _run(text, **font)], spacing="Small")
+        yield _build_block(
+            [*([_build_run(f"{name}: ", weight="Bolder")] if name else []), _build_run(text, **font)], spacing="Small"
+        )
 
 
-def _lines(runs: list[dict[str, Any]], **look: str) -> dict[str, Any]:
-    return {"type": "RichTextBlock", "inlines": runs, **look}
+def _build_block(runs: list[dict[str, Any]], **style: str) -> dict[str, Any]:
+    return {"type": "RichTextBlock", "inlines": runs, **style}
 
 
-def _run(text: str, **look: str | bool) -> dict[str, Any]:
-    # The one thing that is read in a run is a date as in {{DATE(…)}}.
-    return {"type": "TextRun", "text": re.sub(r"\{\{(?=(DATE|TIME)\()", "{ {", text), **look}
+def _build_run(text: str, **style: str | bool) -> dict[str, Any]:
+    # Date templates such as {{DATE(…)}} are the only markup that Teams parses in a text run.
+    return {"type": "TextRun", "text": re.sub(r"\{\{(?=(DATE|TIME)\()", "{ {", text), **style}
 
 
-DRIVER: Driver[Poster] = Driver("teams", _SETTINGS, lambda options: Poster(options, _requests), _address)
+DRIVER: Driver[Poster] = Driver("teams", _SETTINGS, lambda options: Poster(options, _build_requests), _load_url)

@@ -1,4 +1,4 @@
-"""Any HTTP server that takes JSON: one POST per message, with a bearer token if it wants one."""
+"""A generic JSON webhook: one POST per notification, with an optional bearer token."""
 
 from __future__ import annotations
 
@@ -19,25 +19,27 @@ from incident_commander.api.meta import format_time
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Notice, Options
 
-_ALWAYS = frozenset(field.name for field in fields(Notice) if field.default is MISSING or field.name == "act_by")
+_REQUIRED_FIELDS = frozenset(
+    field.name for field in fields(Notice) if field.default is MISSING or field.name == "act_by"
+)
 SETTINGS = {
-    "url": "the webhook's address",
-    "urlFile": "a file that holds the address, where that is a secret; read for each message",
-    "tokenFile": "a file that holds a bearer token; read for each message",
+    "url": "the webhook URL",
+    "urlFile": "a file containing the URL, if the URL is secret; re-read for each message",
+    "tokenFile": "a file containing a bearer token; re-read for each message",
 }
 
 
 def webhook(options: Options, body: Callable[[Notice], dict[str, Any]], *, by_proxy: bool = False) -> Poster:
-    """Posts what ``body`` makes of a message. Address and token may be rotated; the address is never logged.
+    """Return a destination that posts ``body(notice)``, through the environment's proxy if ``by_proxy`` is set.
 
-    ``by_proxy``: the one that the environment names.
+    The URL and token are re-read for each message, so they can be rotated. The URL is never logged.
     """
 
     def requests(options: Options, notice: Notice, key: str, _: bool) -> Iterator[Request]:
         try:
-            to = _address(options)
+            to = _load_url(options)
             proxy = environment_proxy(to) if by_proxy else None
-            yield Request(to, json.dumps(body(notice)).encode(), _headers(options, key), proxy)
+            yield Request(to, json.dumps(body(notice)).encode(), _build_headers(options, key), proxy)
         except (OSError, ValueError) as error:
             raise ConfigurationError(f"{type(error).__name__}: {error}") from error
 
@@ -45,18 +47,16 @@ def webhook(options: Options, body: Callable[[Notice], dict[str, Any]], *, by_pr
 
 
 def check(options: Options) -> None:
-    """Raises ``ConfigurationError`` when there is no usable address: better said at the start than at 3 a.m."""
+    """Validate the URL at startup, and raise ``ConfigurationError`` if it is unusable."""
     try:
-        _address(options)
+        _load_url(options)
     except (OSError, ValueError) as error:
         raise ConfigurationError(f"INCIDENT_COMMANDER_NOTIFY_URL_FILE cannot be read: {error}") from error
 
 
 def json_body(notice: Notice) -> dict[str, Any]:
-    """Every field of ``Notice`` in camelCase, and what a person can type; without lists and texts that came later and
-    are empty.
-    """
-    body = {to_camel(name): value for name, value in asdict(notice).items() if value or name in _ALWAYS}
+    """Return the notice's fields in camelCase, plus its kubectl commands. Empty optional fields are omitted."""
+    body = {to_camel(name): value for name, value in asdict(notice).items() if value or name in _REQUIRED_FIELDS}
     body["at"] = format_time(notice.at)
     if notice.links:
         body["links"] = dict(notice.links)
@@ -67,7 +67,7 @@ def json_body(notice: Notice) -> dict[str, Any]:
 DRIVER: Driver[Poster] = Driver("webhook", SETTINGS, lambda options: webhook(options, json_body), check)
 
 
-def _headers(options: Options, key: str) -> dict[str, str]:
+def _build_headers(options: Options, key: str) -> dict[str, str]:
     # The key is a string as in RFC 8941 (draft-ietf-httpapi-idempotency-key-header-07).
     headers = {"Content-Type": "application/json", "Idempotency-Key": f'"{key}"'}
     if "tokenFile" in options:
@@ -75,8 +75,8 @@ def _headers(options: Options, key: str) -> dict[str, str]:
     return headers
 
 
-def _address(options: Options) -> URL:
-    """Raises ``ConfigurationError`` that does not repeat the address: it is a secret."""
+def _load_url(options: Options) -> URL:
+    """Load the webhook URL. A ``ConfigurationError`` never includes the URL, which may be secret."""
     text = Path(options["urlFile"]).read_text() if "urlFile" in options else options.get("url", "")
     names = "the webhook's address (url or urlFile; INCIDENT_COMMANDER_NOTIFY_URL or …_URL_FILE)"
     return address(text.strip(), names)

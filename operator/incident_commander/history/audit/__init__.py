@@ -1,1 +1,1 @@
-"""The record of what happened, for sinks outside of the cluster: who keeps a copy can tell whether it was changed."""
+"""A tamper-evident audit log for sinks outside the cluster."""

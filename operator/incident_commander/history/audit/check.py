@@ -1,7 +1,7 @@
-"""Whether what a sink has is what it took: each missing, changed or moved event is named. Pure.
+"""Verification of an audit log: reports each missing, modified or reordered event. Pure.
 
-An event names the one before by its digest, so whoever changes one must change all that follow. The last one is named
-by nobody: only the cluster knows it, in the Incident's status.
+Each event contains the digest of its predecessor, so modifying one breaks the chain. The last event has no successor;
+its digest can only be checked against the Incident's status.
 """
 
 from __future__ import annotations
@@ -17,65 +17,65 @@ from incident_commander.evidence import fields
 from incident_commander.history.audit.event import RECORD, digest_of
 from incident_commander.ports import KeptEvent
 
-_SLOT = 16
-"""Bytes of a digest that are remembered of each event: a year of them fits into memory."""
-_NONE = bytes(_SLOT)
-_FURTHEST = 100_000
-"""Events that may be missing in a row. A larger number is no number of an event."""
-_RECORDED_BY = timedelta(hours=1)
+_SLOT_BYTES = 16
+"""Digest prefix retained per event, short enough for a year of events to fit in memory."""
+_EMPTY_SLOT = bytes(_SLOT_BYTES)
+_MAX_GAP_EVENTS = 100_000
+"""Maximum run of missing events. An event number beyond it is treated as invalid."""
+_MAX_SNAPSHOT_DELAY = timedelta(hours=1)
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """What is wrong with one event, or several in a row from ``number`` on."""
+    """A problem with one event, or with consecutive events starting at ``number``."""
 
     incident: str
-    """``namespace/name``, or the UID where no event says it."""
+    """The Incident's ``namespace/name``, or its UID if no event has the name."""
     uid: str
     number: int
     what: str
     tampered: bool = True
-    """False where the sink has what it was given, and was not given everything."""
+    """False if the log is intact but some events were never sent to the sink."""
 
 
 @dataclass(slots=True)
 class _Chain:
-    """What was seen of one Incident."""
+    """The hash chain of one Incident's events."""
 
     subject: str = ""
     digests: bytearray = field(default_factory=bytearray)
-    """Of each event, by its number; zeros where it is missing."""
+    """The digest of each event, indexed by number; zeros for a missing event."""
     named: bytearray = field(default_factory=bytearray)
-    """What the event after it says that its digest is."""
+    """The digest of each event according to its successor."""
     bad: set[int] = field(default_factory=set)
-    """Events that are reported already."""
+    """Numbers of events that were already reported."""
     serial: int = 0
     unrecorded: datetime | None = None
-    """When it ended, while no event has the whole Incident."""
+    """When the Incident ended, if its final snapshot has not been seen."""
 
     @property
     def last(self) -> int:
-        return len(self.digests) // _SLOT
+        return len(self.digests) // _SLOT_BYTES
 
     def grow(self, number: int) -> None:
         for slots in (self.digests, self.named):
-            slots.extend(bytes(max(0, number * _SLOT - len(slots))))
+            slots.extend(bytes(max(0, number * _SLOT_BYTES - len(slots))))
 
     def at(self, slots: bytearray, number: int) -> bytes:
-        return bytes(slots[(number - 1) * _SLOT : number * _SLOT]) or _NONE if number else _NONE
+        return bytes(slots[(number - 1) * _SLOT_BYTES : number * _SLOT_BYTES]) or _EMPTY_SLOT if number else _EMPTY_SLOT
 
     def put(self, slots: bytearray, number: int, value: bytes) -> None:
         if number:
-            slots[(number - 1) * _SLOT : number * _SLOT] = value
+            slots[(number - 1) * _SLOT_BYTES : number * _SLOT_BYTES] = value
 
     def broken(self, number: int) -> bool:
-        """Whether the event after it names another one than is there."""
-        there, named = self.at(self.digests, number), self.at(self.named, number)
-        return _NONE not in (there, named) and there != named and not self.bad & {number, number + 1}
+        """Return True if the event's digest differs from the one that its successor records."""
+        actual, expected = self.at(self.digests, number), self.at(self.named, number)
+        return _EMPTY_SLOT not in (actual, expected) and actual != expected and not self.bad & {number, number + 1}
 
 
 class Chains:
-    """Sees all events of a sink in its order, and says what is wrong."""
+    """A verifier that consumes a sink's events in order and reports problems."""
 
     def __init__(self) -> None:
         self._chains: dict[str, _Chain] = {}
@@ -84,142 +84,164 @@ class Chains:
 
     @property
     def incidents(self) -> int:
-        """How many there are."""
+        """The number of Incidents seen."""
         return len(self._chains)
 
     def saw(self, kept: KeptEvent) -> Iterator[Finding]:
-        """One event."""
+        """Verify the next event, and yield any findings."""
         self.events += 1
         event = read(kept.text)
         uid, number = identity(event)
         if kept.incident and (uid, number) != (kept.incident, kept.number):
-            says = f"says that it is event {number} of {uid}" if uid else "is none"
-            yield self._unlinked(kept.incident, kept.number, f"{kept.place} holds another event: it {says}")
+            detail = f"identifies as event {number} of {uid}" if uid else "is not an audit event"
+            yield self._mark_invalid(kept.incident, kept.number, f"{kept.place} holds another event: it {detail}")
             return
         if not uid:
-            yield Finding(kept.place, "", 0, "it is no audit event: it was changed, or cut")
+            yield Finding(kept.place, "", 0, "not a valid audit event: the entry was changed or truncated")
             return
         chain = self._chains.setdefault(uid, _Chain())
         chain.subject = chain.subject or fields.text(event, "subject")
-        if number > chain.last + _FURTHEST:
-            yield Finding(chain.subject or uid, uid, number, f"{kept.place} has a number that no event has")
+        if number > chain.last + _MAX_GAP_EVENTS:
+            yield Finding(chain.subject or uid, uid, number, f"{kept.place} has an implausibly high event number")
             return
-        if not _whole(event):
-            yield self._unlinked(uid, number, "it was changed: its digest is another one")
+        if not _has_valid_digest(event):
+            yield self._mark_invalid(uid, number, "the event was changed: its digest does not match its content")
             return
         yield from self._link(uid, chain, number, event)
 
     def end(self, taken: Mapping[str, Recorded] | None = None) -> Iterator[Finding]:
-        """There are no more. ``taken``: by UID, what the cluster says that the sink took."""
+        """Finish verification and report missing events. ``taken`` holds the cluster's delivery cursors by UID."""
         for uid, chain in self._chains.items():
-            yield from _missing(uid, chain)
+            yield from _find_gaps(uid, chain)
             ended, newest = chain.unrecorded, self._newest
-            if ended is not None and newest is not None and newest - ended > _RECORDED_BY:
-                what = "it is missing: the Incident ended, and its whole record should follow"
-                yield Finding(chain.subject, uid, chain.last + 1, what)
-        for uid, mark in (taken or {}).items():
+            if ended is not None and newest is not None and newest - ended > _MAX_SNAPSHOT_DELAY:
+                message = "the final snapshot is missing although the Incident has ended"
+                yield Finding(chain.subject, uid, chain.last + 1, message)
+        for uid, cursor in (taken or {}).items():
             chain = self._chains.get(uid, _Chain(uid))
-            if chain.last < mark.number:
+            if chain.last < cursor.number:
                 yield Finding(
-                    chain.subject, uid, chain.last + 1, _absent(chain.last + 1, mark.number, "the end was cut")
+                    chain.subject,
+                    uid,
+                    chain.last + 1,
+                    _describe_gap(chain.last + 1, cursor.number, "the log is truncated"),
                 )
                 continue
-            kept = chain.at(chain.digests, mark.number)
-            if mark.number not in chain.bad and kept not in (_NONE, _short(mark.digest)):
-                yield Finding(chain.subject, uid, mark.number, "it is not the event that the sink took")
+            stored_digest = chain.at(chain.digests, cursor.number)
+            if cursor.number not in chain.bad and stored_digest not in (_EMPTY_SLOT, _truncate_digest(cursor.digest)):
+                yield Finding(
+                    chain.subject, uid, cursor.number, "the event differs from the one that the cluster delivered"
+                )
 
-    def _unlinked(self, uid: str, number: int, what: str) -> Finding:
-        """An event whose content counts for nothing."""
+    def _mark_invalid(self, uid: str, number: int, message: str) -> Finding:
+        """Mark an event as invalid, exclude it from the chain, and return the finding."""
         chain = self._chains.setdefault(uid, _Chain())
         chain.grow(number)
         chain.bad.add(number)
-        if chain.at(chain.digests, number) == _NONE:
-            chain.put(chain.digests, number, b"?" * _SLOT)
+        if chain.at(chain.digests, number) == _EMPTY_SLOT:
+            chain.put(chain.digests, number, b"?" * _SLOT_BYTES)
         chain.serial, chain.unrecorded = 0, None
-        return Finding(chain.subject or uid, uid, number, what)
+        return Finding(chain.subject or uid, uid, number, message)
 
     def _link(self, uid: str, chain: _Chain, number: int, event: Mapping[str, Any]) -> Iterator[Finding]:
-        found, previous = _short(fields.text(event, "digest")), _short(fields.text(event, "previousdigest"))
-        there, last = chain.at(chain.digests, number), chain.last
-        if there != _NONE:
-            if there != found:  # the same one may come twice: it is delivered at least once
+        digest, previous = (
+            _truncate_digest(fields.text(event, "digest")),
+            _truncate_digest(fields.text(event, "previousdigest")),
+        )
+        existing, last = chain.at(chain.digests, number), chain.last
+        if existing != _EMPTY_SLOT:
+            if existing != digest:  # Identical duplicates are normal with at-least-once delivery.
                 chain.bad.add(number)
-                yield Finding(chain.subject, uid, number, "there are two different events of that number")
+                yield Finding(chain.subject, uid, number, "two different events have this number")
             return
         chain.grow(number)
-        chain.put(chain.digests, number, found)
+        chain.put(chain.digests, number, digest)
         chain.put(chain.named, number - 1, previous)
         if number < last:
-            yield Finding(chain.subject, uid, number, f"it was moved: it comes after event {last}")
-        if number == 1 and previous != _NONE:
-            yield Finding(chain.subject, uid, number, "it was changed: it names one before it, and is the first")
-        for one in (number - 1, number):
-            if chain.broken(one):
-                chain.bad.add(one)
-                yield Finding(chain.subject, uid, one, f"it was changed or replaced: event {one + 1} names another one")
+            yield Finding(chain.subject, uid, number, f"the event was moved: it comes after event {last}")
+        if number == 1 and previous != _EMPTY_SLOT:
+            yield Finding(
+                chain.subject, uid, number, "the event was changed: it is the first but refers to a predecessor"
+            )
+        for candidate in (number - 1, number):
+            if chain.broken(candidate):
+                chain.bad.add(candidate)
+                yield Finding(
+                    chain.subject,
+                    uid,
+                    candidate,
+                    f"the event was changed or replaced: event {candidate + 1} records a different digest for it",
+                )
         if number > last:
             chain.serial = chain.serial if number == last + 1 else 0
-            yield from self._story(uid, chain, number, event)
+            yield from self._check_timeline(uid, chain, number, event)
 
-    def _story(self, uid: str, chain: _Chain, number: int, event: Mapping[str, Any]) -> Iterator[Finding]:
-        """Whether the timeline goes on where it was."""
+    def _check_timeline(self, uid: str, chain: _Chain, number: int, event: Mapping[str, Any]) -> Iterator[Finding]:
+        """Report gaps and regressions in the serial numbers of timeline entries."""
         at = fields.moment(event, "time")
         self._newest = max(filter(None, (self._newest, at)), default=None)
         if event.get("type") == RECORD:
             chain.unrecorded = None
             return
         entry = fields.mapping(event, "data", "entry")
-        serial, before = fields.integer(entry, "serial") or 0, chain.serial
+        serial, previous = fields.integer(entry, "serial") or 0, chain.serial
         chain.serial = serial
         chain.unrecorded = at if "outcome" in entry else None
-        if (before and serial <= before) or (number == 1 and serial < 1):
-            what = f"entry {serial} of the timeline follows entry {before}: the cluster was set back to an older state"
-            yield Finding(chain.subject, uid, number, what, tampered=False)
-        elif (before or number == 1) and serial > before + 1:
-            what = f"entries {before + 1} to {serial - 1} of the timeline never came: the sink was away for too long"
-            yield Finding(chain.subject, uid, number, what, tampered=False)
+        if (previous and serial <= previous) or (number == 1 and serial < 1):
+            message = f"timeline entry {serial} follows entry {previous}: the cluster was restored to an older state"
+            yield Finding(chain.subject, uid, number, message, tampered=False)
+        elif (previous or number == 1) and serial > previous + 1:
+            message = (
+                f"timeline entries {previous + 1} to {serial - 1} were never delivered: the sink was unavailable for "
+                "too long"
+            )
+            yield Finding(chain.subject, uid, number, message, tampered=False)
 
 
 def read(text: str) -> Mapping[str, Any]:
-    """The event, or an empty one."""
+    """Parse an event; return an empty mapping for invalid input."""
     try:
-        found = json.loads(text)
+        event = json.loads(text)
     except (ValueError, RecursionError):
         return {}
-    return found if isinstance(found, dict) else {}
+    return event if isinstance(event, dict) else {}
 
 
 def identity(event: Mapping[str, Any]) -> tuple[str, int]:
-    """UID of its Incident, and its number; an empty UID where it is no audit event."""
+    """Return the event's Incident UID and number. The UID is empty if this is not an audit event."""
     uid, _, number = fields.text(event, "id").rpartition("/")
-    known = fields.integer(event, "number")
-    return (uid, known) if known is not None and known > 0 and number == str(known) else ("", 0)
+    declared = fields.integer(event, "number")
+    return (uid, declared) if declared is not None and declared > 0 and number == str(declared) else ("", 0)
 
 
-def _whole(event: Mapping[str, Any]) -> bool:
+def _has_valid_digest(event: Mapping[str, Any]) -> bool:
     try:
         return digest_of(event) == event.get("digest")
     except (ValueError, RecursionError):
         return False
 
 
-def _short(digest: str) -> bytes:
+def _truncate_digest(digest: str) -> bytes:
     try:
-        return bytes.fromhex(digest.removeprefix("sha256:"))[:_SLOT].ljust(_SLOT, b"?") if digest else _NONE
+        return (
+            bytes.fromhex(digest.removeprefix("sha256:"))[:_SLOT_BYTES].ljust(_SLOT_BYTES, b"?")
+            if digest
+            else _EMPTY_SLOT
+        )
     except ValueError:
-        return b"?" * _SLOT
+        return b"?" * _SLOT_BYTES
 
 
-def _missing(uid: str, chain: _Chain) -> Iterator[Finding]:
-    """Those in a row together."""
+def _find_gaps(uid: str, chain: _Chain) -> Iterator[Finding]:
+    """Yield one finding for each run of missing events."""
     first = 0
     for number in range(1, chain.last + 1):
-        if chain.at(chain.digests, number) == _NONE:
+        if chain.at(chain.digests, number) == _EMPTY_SLOT:
             first = first or number
         elif first:
-            yield Finding(chain.subject, uid, first, _absent(first, number - 1, f"event {number} is there"))
+            yield Finding(chain.subject, uid, first, _describe_gap(first, number - 1, f"event {number} is present"))
             first = 0
 
 
-def _absent(first: int, last: int, why: str) -> str:
-    return f"it is missing: {why}" if first == last else f"events {first} to {last} are missing: {why}"
+def _describe_gap(first: int, last: int, why: str) -> str:
+    return f"the event is missing: {why}" if first == last else f"events {first} to {last} are missing: {why}"

@@ -1,7 +1,7 @@
-"""Audit events: an entry of a timeline, or a whole Incident after its end. Each names the one before by its digest.
+"""Hash-chained audit events: a timeline entry, or a snapshot of a finished Incident.
 
-CloudEvents 1.0 (https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/spec.md), with three attributes of our own:
-``number``, ``previousdigest`` and ``digest``, which is of all the rest.
+The format is CloudEvents 1.0 (https://github.com/cloudevents/spec/blob/v1.0.2/cloudevents/spec.md) with three extension
+attributes: ``number``, ``previousdigest`` and ``digest``, which covers all other fields.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from incident_commander.ports import AuditEvent, Object
 
 ENTRY, RECORD = "io.incidentcommander.audit.Entry", "io.incidentcommander.audit.Record"
 _META = ("name", "namespace", "uid", "creationTimestamp", "generation", "labels", "annotations")
-_OURS = frozenset({"delivered", "told", "recorded"})
-"""Of the status: how much others know of it, which is no part of what happened."""
+_DELIVERY_FIELDS = frozenset({"delivered", "told", "recorded"})
+"""Status fields that only track delivery, and are excluded from snapshots."""
 
 
 def snapshot(incident: Object) -> Object:
-    """What is kept of a whole Incident (as JSON): enough to make it again, with the signed envelopes."""
+    """Return the parts of a raw Incident that are needed to restore it, including the signed envelopes."""
     meta = fields.mapping(incident, "metadata")
     labels = {key: value for key, value in fields.strings(meta, "labels").items() if key != LABEL_ARCHIVED}
     return {
@@ -31,12 +31,14 @@ def snapshot(incident: Object) -> Object:
         "kind": incident.get("kind"),
         "metadata": {**{key: meta[key] for key in _META if key in meta}, "labels": labels},
         "spec": incident.get("spec") or {},
-        "status": {key: value for key, value in fields.mapping(incident, "status").items() if key not in _OURS},
+        "status": {
+            key: value for key, value in fields.mapping(incident, "status").items() if key not in _DELIVERY_FIELDS
+        },
     }
 
 
 def made(type_: str, incident: Object, number: int, previous: str, at: str, source: str, data: Object) -> AuditEvent:
-    """The event of that number. ``previous`` is the digest of the one before, empty for the first."""
+    """Build an audit event. ``previous`` is the predecessor's digest, empty for the first event."""
     data = redact(data)
     uid = fields.text(incident, "metadata", "uid")
     event = {
@@ -50,11 +52,11 @@ def made(type_: str, incident: Object, number: int, previous: str, at: str, sour
         "number": number,
         **({"previousdigest": previous} if previous else {}),
     }
-    found = digest_of({**event, "data": data})
-    text = json.dumps({**event, "digest": found, "data": data}, ensure_ascii=False, separators=(",", ":"))
-    return AuditEvent(uid, number, found, text)
+    event_digest = digest_of({**event, "data": data})
+    text = json.dumps({**event, "digest": event_digest, "data": data}, ensure_ascii=False, separators=(",", ":"))
+    return AuditEvent(uid, number, event_digest, text)
 
 
 def digest_of(event: Mapping[str, Any]) -> str:
-    """Of all but the digest itself. Raises ``ValueError`` for what has none."""
+    """Compute the digest of all fields except ``digest``. Raises ``ValueError`` if they have no canonical form."""
     return digest({key: value for key, value in event.items() if key != "digest"})

@@ -1,4 +1,4 @@
-"""Which audit event a sink lacks next. Pure: the same Incident and mark give the same event."""
+"""The next audit event to send to a sink. Pure: the same Incident and cursor give the same event."""
 
 from __future__ import annotations
 
@@ -17,18 +17,18 @@ from incident_commander.history.audit.event import ENTRY, RECORD, made, snapshot
 from incident_commander.ports import AuditEvent, Object
 
 SETTLES = timedelta(seconds=10)
-"""After the end: some things are written a moment later."""
+"""Delay before the first snapshot, because some fields are written just after an Incident ends."""
 REST = timedelta(minutes=5)
-"""Between two records of one Incident, of which alerts and people may still change something."""
+"""Minimum time between snapshots. Alerts and users can still change a finished Incident."""
 PATIENCE = timedelta(days=7)
-"""How long after its end an Incident is kept for a sink that does not have it."""
+"""How long a finished Incident is retained for a sink that has not received it."""
 WAITING = "audit events wait for sink {}: "
-"""How the Event begins that says why a sink does not take them."""
+"""Prefix of the Event for a failing sink. ``doctor`` matches stored Events by it, so it must not change."""
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """An event, how much the sink has with it, and how many entries before it are gone."""
+    """An event, the sink's cursor after it, and the number of timeline entries lost before it."""
 
     event: AuditEvent
     mark: Recorded
@@ -36,7 +36,7 @@ class Step:
 
 
 def mark_of(incident: Object, sink: str) -> Recorded:
-    """How much a sink has of the Incident (as JSON), as that says."""
+    """Return a sink's delivery cursor from a raw Incident."""
     try:
         return Recorded.model_validate(fields.mapping(incident, "status", "recorded", sink))
     except ValidationError:
@@ -44,47 +44,47 @@ def mark_of(incident: Object, sink: str) -> Recorded:
 
 
 def following(incident: Object, mark: Recorded, source: str, now: datetime) -> Step | timedelta | None:
-    """The next event that a sink lacks, or when there will be one; None: it has everything."""
+    """Return the next event to send, the time until one is due, or None if the sink is up to date."""
     number = mark.number + 1
     for entry in fields.items(incident, "status", "timeline"):
         serial = entry.get("serial")
         if not isinstance(serial, int) or serial <= mark.serial:
             continue
         event = made(ENTRY, incident, number, mark.digest, fields.text(entry, "at"), source, {"entry": dict(entry)})
-        after = mark.model_copy(update={"number": number, "digest": event.digest, "serial": serial})
-        return Step(event, after, lost=serial - mark.serial - 1)
-    if not (due := _record_due(incident, mark)):
+        cursor = mark.model_copy(update={"number": number, "digest": event.digest, "serial": serial})
+        return Step(event, cursor, lost=serial - mark.serial - 1)
+    if not (due := _get_snapshot_due_time(incident, mark)):
         return None
     if due > now:
         return due - now
-    whole = snapshot(incident)
+    state = snapshot(incident)
     ended = fields.text(incident, "status", "finishedAt")
-    event = made(RECORD, incident, number, mark.digest, ended, source, {"incident": whole})
-    taken = {"number": number, "digest": event.digest, "state": _fingerprint(whole), "at": now}
-    return Step(event, mark.model_copy(update=taken))
+    event = made(RECORD, incident, number, mark.digest, ended, source, {"incident": state})
+    update = {"number": number, "digest": event.digest, "state": _fingerprint(state), "at": now}
+    return Step(event, mark.model_copy(update=update))
 
 
 def lacking(incident: Object, mark: Recorded) -> bool:
-    """Whether a sink with that mark lacks something of the Incident (as JSON)."""
+    """Return True if the raw Incident has events beyond the cursor ``mark``."""
     last = max((entry.get("serial") or 0 for entry in fields.items(incident, "status", "timeline")), default=0)
-    return last > mark.serial or _record_due(incident, mark) is not None
+    return last > mark.serial or _get_snapshot_due_time(incident, mark) is not None
 
 
 def waits_for(incident: Object, sinks: Collection[str], now: datetime) -> list[str]:
-    """The sinks for which an Incident (as JSON) that has ended is kept, though nobody else needs it."""
+    """Return the sinks whose pending events prevent the deletion of a finished Incident."""
     ended = fields.moment(incident, "status", "finishedAt")
     if ended is None or now - ended > PATIENCE or LABEL_ARCHIVED in fields.strings(incident, "metadata", "labels"):
         return []
     return [sink for sink in sinks if lacking(incident, mark_of(incident, sink))]
 
 
-def _fingerprint(whole: Object) -> str:
-    """Nobody else compares it, and every change of an ended Incident asks for it: canonical JSON takes much longer."""
-    return hashlib.sha256(json.dumps(whole, sort_keys=True).encode()).hexdigest()
+def _fingerprint(state: Object) -> str:
+    """Hash a snapshot to detect changes. Plain JSON is enough for this, and much faster than canonical JSON."""
+    return hashlib.sha256(json.dumps(state, sort_keys=True).encode()).hexdigest()
 
 
-def _record_due(incident: Object, mark: Recorded) -> datetime | None:
-    """When the whole Incident is to be recorded; None where it goes on, or is recorded as it stands."""
+def _get_snapshot_due_time(incident: Object, mark: Recorded) -> datetime | None:
+    """Return when the next snapshot is due, or None if the Incident is open or its snapshot is current."""
     ended = fields.moment(incident, "status", "finishedAt")
     phase = fields.text(incident, "status", "phase")
     if ended is None or phase not in list(Phase) or not Phase(phase).terminal:

@@ -1,4 +1,4 @@
-"""Ended Incidents, made again from the record after a cluster was lost. Pure."""
+"""Restoration of finished Incidents from the audit log after the loss of a cluster. Pure."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ from incident_commander.history.reports.verdicts import first_end, over_at
 from incident_commander.history.words.story import began_at
 from incident_commander.ports import KeptEvent, Object
 
-_OVER = frozenset(phase.value for phase in Phase if phase.terminal)
+_TERMINAL_PHASES = frozenset(phase.value for phase in Phase if phase.terminal)
 
 
 @dataclass(frozen=True, slots=True)
 class Ended:
-    """An Incident as it was recorded after its end."""
+    """The compressed snapshot of a finished Incident."""
 
     uid: str
     key: str
@@ -34,54 +34,56 @@ class Ended:
     packed: bytes
 
     def incident(self) -> Object:
-        """The whole of it."""
-        found: Object = json.loads(zlib.decompress(self.packed))
-        return found
+        """Decompress the snapshot."""
+        snapshot: Object = json.loads(zlib.decompress(self.packed))
+        return snapshot
 
 
 class Archive:
-    """Sees all events of a sink, and keeps what can be made again: those that ended since then, the newest ones."""
+    """A collector of the newest ``most`` snapshots of Incidents that ended after ``since``."""
 
     def __init__(self, since: datetime, most: int) -> None:
         self._since = since
-        self._most = most
+        self._max_incidents = most
         self._ended: dict[str, Ended] = {}
         self.open: dict[str, str] = {}
-        """Incidents of which there is no whole record, by UID."""
+        """Names of Incidents without a final snapshot, by UID."""
 
     def saw(self, kept: KeptEvent) -> None:
-        """One event."""
+        """Consume the next event of the log."""
         event = read(kept.text)
         uid, _ = identity(event)
         if not uid:
             return
-        whole = fields.mapping(event, "data", "incident")
-        at = fields.moment(whole, "status", "finishedAt")
+        snapshot = fields.mapping(event, "data", "incident")
+        at = fields.moment(snapshot, "status", "finishedAt")
         if event.get("type") != RECORD or at is None:
             phase = fields.text(event, "data", "entry", "phase")
-            if uid not in self._ended or (phase and phase not in _OVER):  # else people said something of it afterwards
+            # Only reopening invalidates a snapshot.
+            if uid not in self._ended or (phase and phase not in _TERMINAL_PHASES):
                 self._ended.pop(uid, None)
                 self.open[uid] = fields.text(event, "subject")
             return
         self.open.pop(uid, None)
         if at >= self._since:
-            key = f"{fields.namespace(whole)}/{fields.name(whole)}"
-            self._ended[uid] = Ended(uid, key, at, zlib.compress(json.dumps(whole).encode()))
-        if len(self._ended) > 2 * self._most:
-            self._ended = {one.uid: one for one in self._newest()}
+            key = f"{fields.namespace(snapshot)}/{fields.name(snapshot)}"
+            self._ended[uid] = Ended(uid, key, at, zlib.compress(json.dumps(snapshot).encode()))
+        if len(self._ended) > 2 * self._max_incidents:
+            self._ended = {entry.uid: entry for entry in self._list_newest()}
 
     def ended(self, without: Collection[str]) -> Iterator[Ended]:
-        """The newest first, but for those with these UIDs."""
-        return (one for one in self._newest() if one.uid not in without)
+        """Return the snapshots, newest first, excluding the UIDs in ``without``."""
+        return (entry for entry in self._list_newest() if entry.uid not in without)
 
-    def _newest(self) -> list[Ended]:
-        return sorted(self._ended.values(), key=lambda one: one.at, reverse=True)[: self._most]
+    def _list_newest(self) -> list[Ended]:
+        return sorted(self._ended.values(), key=lambda entry: entry.at, reverse=True)[: self._max_incidents]
 
 
 def made_again(incident: Object) -> tuple[Object, Object]:
-    """What is created, and the status that follows. The label keeps everybody from acting on it.
+    """Return the object to create and its status. The restored label stops controllers from acting on it.
 
-    Owners and finalizers are not recorded: they were of the cluster that is gone, and would have it deleted or stuck.
+    Owner references and finalizers are omitted: they refer to the lost cluster, and would get the Incident
+    garbage-collected or block its deletion.
     """
     meta = fields.mapping(incident, "metadata")
     labels = {**fields.strings(meta, "labels"), LABEL_RESTORED: fields.text(meta, "uid"), LABEL_ARCHIVED: "true"}
@@ -100,18 +102,18 @@ def made_again(incident: Object) -> tuple[Object, Object]:
 
 
 def record_again(incident: Object) -> Record | None:
-    """What memory and reports know of it, as far as it says that itself; None: it is of a later version."""
+    """Rebuild the monthly record from a snapshot; return None if it cannot be parsed or lacks timestamps."""
     try:
-        found = Incident.model_validate(incident)
+        parsed = Incident.model_validate(incident)
     except ValidationError:
         return None
-    began, until = began_at(found), over_at(found) or first_end(found)
+    began, until = began_at(parsed), over_at(parsed) or first_end(parsed)
     if began is None or until is None:
         return None
-    cost = found.status.impact or Impact(since=began, until=max(began, until))
-    return record_of(found, cost, None, followed=None)
+    cost = parsed.status.impact or Impact(since=began, until=max(began, until))
+    return record_of(parsed, cost, None, followed=None)
 
 
 def oldest(now: datetime, days: int) -> datetime:
-    """Since when Incidents are wanted; 0 days: all."""
+    """Return the earliest end time to restore. Zero days means no limit."""
     return now - timedelta(days=days) if days else datetime.min.replace(tzinfo=now.tzinfo)

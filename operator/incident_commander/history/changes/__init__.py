@@ -1,4 +1,4 @@
-"""The journal of changes: what people and controllers changed in the cluster, and what it was before.
+"""The change journal: edits of cluster objects, with their previous versions.
 
-Two agents keep it, each for itself (``WRITERS``); what an action may go back to is what both remember.
+Two agents (``WRITERS``) keep independent journals. An action may only revert to a version that both recorded.
 """

@@ -1,7 +1,7 @@
-"""What changed, from what a watch shows. Pure: it is told of objects and of the time, and hands out versions.
+"""Conversion of watch events into object versions. Pure: the caller supplies the objects and the time.
 
-In memory it has every watched object's content, compressed; so the first change of an object that nobody touched for
-weeks still shows what it was before.
+The content of every watched object is cached, compressed, so the previous version is available even for an object that
+has not changed in weeks.
 """
 
 from __future__ import annotations
@@ -25,21 +25,21 @@ from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.ports import Object, Version
 
 LARGEST = 64 * 1024
-"""Bytes of a content as JSON. Of a larger one it is remembered that it changed."""
+"""Maximum size of an object's JSON content. For larger objects only the fact of a change is recorded."""
 MOST_OBJECTS = 50_000
 MOST_AN_HOUR = 20
-"""Changes of one object: some programs keep their state in a ConfigMap that they write every few seconds."""
+"""Limit per object, because some applications rewrite a ConfigMap every few seconds."""
 MOST_WAITING = 20_000
-"""Versions that wait to be stored while the API server takes none."""
-_OF_THE_CLUSTER = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
-"""ConfigMaps that are made in every namespace."""
-_ON_ITS_WAY = timedelta(seconds=10)
-"""A change may have been made just before something else was stored, and not be seen any more."""
+"""Maximum number of versions buffered while writes to the API server fail."""
+_SYSTEM_CONFIG_MAPS = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
+"""ConfigMaps that the cluster creates in every namespace."""
+_MAX_WATCH_LAG = timedelta(seconds=10)
+"""Allowance for a change made just before the journal's last write, whose watch event had not yet arrived."""
 _SAME_SECOND = timedelta(seconds=2)
 
 
 class Key(NamedTuple):
-    """An object, whatever its incarnation."""
+    """An object's identity by name, regardless of its UID."""
 
     kind: Kind
     namespace: str | None
@@ -47,7 +47,7 @@ class Key(NamedTuple):
 
 
 class Known(NamedTuple):
-    """The newest version that is stored of an object."""
+    """The newest stored version of an object."""
 
     uid: str
     at: datetime
@@ -55,34 +55,34 @@ class Known(NamedTuple):
 
 
 @dataclass(frozen=True, slots=True)
-class _Present:
+class _ObjectState:
     uid: str
     at: datetime
     by: str
     seal: bytes
-    """Of the content as it is, secrets included: in memory only."""
+    """Hash of the unredacted content. It is never stored."""
     packed: bytes | None
     created: bool
 
 
 class Journal:
-    """Tell it of everything that a watch shows; ``take`` what is to be stored."""
+    """A buffer that turns watch events into versions; ``take`` drains it."""
 
     def __init__(self) -> None:
-        self._objects: dict[Key, _Present] = {}
+        self._objects: dict[Key, _ObjectState] = {}
         self._stored: dict[Key, Known] = {}
         self._stored_until: datetime | None = None
         self._waiting: list[Version] = []
-        self._told: dict[Key, tuple[datetime, str]] = {}
-        """The newest that waits, of each object."""
-        self._often: Counter[Key] = Counter()
+        self._newest_pending: dict[Key, tuple[datetime, str]] = {}
+        """Time and UID of each object's newest pending version."""
+        self._hourly_counts: Counter[Key] = Counter()
         self._hour: datetime | None = None
         self.dropped = 0
-        """Changes that were seen, and are not kept."""
+        """The number of changes dropped because a limit was reached."""
 
     @property
     def objects(self) -> int:
-        """How many are known."""
+        """The number of tracked objects."""
         return len(self._objects)
 
     @property
@@ -91,63 +91,63 @@ class Journal:
         return bool(self._waiting)
 
     def resume(self, stored: Mapping[Key, Known], until: datetime | None) -> None:
-        """What an earlier process stored until then, so that what changed since is noticed."""
+        """Load the state that an earlier process stored, to detect changes made since ``until``."""
         self._stored, self._stored_until = dict(stored), until
 
     def saw(self, kind: Kind, obj: Object, now: datetime, *, listed: bool = False) -> None:
-        """An object as it is. ``listed``: found by a list, so that it need not be new."""
+        """Observe an object's current state. ``listed`` means it came from a LIST, so it may not be new."""
         key = key_of_object(kind, obj)
-        if _left_out(key):
+        if _is_ignored(key):
             return
         before = self._objects.get(key)
-        found = _present(kind, obj, before, now.replace(microsecond=0))
-        if before is not None and (before.uid, before.seal) == (found.uid, found.seal):
+        current = _capture_state(kind, obj, before, now.replace(microsecond=0))
+        if before is not None and (before.uid, before.seal) == (current.uid, current.seal):
             return
         if before is None and len(self._objects) >= MOST_OBJECTS:
             self.dropped += 1
             return
-        self._objects[key] = found
-        if before is None and listed and not self._missed(key, found):
+        self._objects[key] = current
+        if before is None and listed and not self._has_missed_change(key, current):
             return
-        self._record(key, before, found, now)
+        self._record(key, before, current, now)
 
     def gone(self, kind: Kind, obj: Object, now: datetime) -> None:
-        """An object was deleted."""
-        self._gone(key_of_object(kind, obj), now)
+        """Record the deletion of an object."""
+        self._record_deletion(key_of_object(kind, obj), now)
 
     def only(self, kind: Kind, there: Collection[Key], now: datetime) -> None:
-        """A list of that kind ended: what it did not show was deleted, whoever recorded it."""
+        """Record a deletion for each known object of this kind that is missing from the completed LIST ``there``."""
         known = {key for key in (*self._objects, *self._stored) if key.kind == kind}
         for key in known.difference(there):
-            self._gone(key, now)
+            self._record_deletion(key, now)
 
     def take(self, now: datetime) -> list[Version]:
-        """What is to be stored, in the order in which it was seen."""
+        """Remove and return the pending versions, in the order observed."""
         if self._hour is None or now - self._hour >= timedelta(hours=1):
-            # Where changes were left out, at least how it ended is kept.
-            for key, count in self._often.items():
+            # Record the final state of objects that hit the rate limit.
+            for key, count in self._hourly_counts.items():
                 if count > MOST_AN_HOUR and key in self._objects:
                     self._append(key, self._objects[key])
-            self._often.clear()
+            self._hourly_counts.clear()
             self._hour = now
-        taken, self._waiting = self._waiting, []
-        self._told.clear()
-        return taken
+        versions, self._waiting = self._waiting, []
+        self._newest_pending.clear()
+        return versions
 
     def give_back(self, versions: list[Version]) -> None:
-        """They could not be stored: they wait again, the newest at most."""
-        kept = [*versions, *self._waiting]
-        self.dropped += max(0, len(kept) - MOST_WAITING)
-        self._waiting = kept[-MOST_WAITING:]
+        """Requeue versions that could not be stored, dropping the oldest if the buffer overflows."""
+        pending = [*versions, *self._waiting]
+        self.dropped += max(0, len(pending) - MOST_WAITING)
+        self._waiting = pending[-MOST_WAITING:]
 
-    def _missed(self, key: Key, found: _Present) -> bool:
-        """Whether it changed while nobody watched."""
+    def _has_missed_change(self, key: Key, current: _ObjectState) -> bool:
+        """Return True if the object changed while the journal was not running."""
         stored = self._stored.pop(key, None)
         if stored is not None:
-            return (stored.uid, stored.digest) != (found.uid, _version(key, found).digest)
-        return self._stored_until is not None and found.at > self._stored_until - _ON_ITS_WAY
+            return (stored.uid, stored.digest) != (current.uid, _build_version(key, current).digest)
+        return self._stored_until is not None and current.at > self._stored_until - _MAX_WATCH_LAG
 
-    def _gone(self, key: Key, now: datetime) -> None:
+    def _record_deletion(self, key: Key, now: datetime) -> None:
         before, stored = self._objects.pop(key, None), self._stored.pop(key, None)
         uid = before.uid if before is not None else stored.uid if stored is not None and stored.digest else ""
         if not uid:
@@ -156,62 +156,62 @@ class Journal:
             self._append(key, before)
         self._put(key, Version(*key, uid=uid, at=now.replace(microsecond=0), by="", content=None, digest=""))
 
-    def _record(self, key: Key, before: _Present | None, found: _Present, now: datetime) -> None:
-        self._often[key] += 1
-        if self._often[key] > MOST_AN_HOUR:
+    def _record(self, key: Key, before: _ObjectState | None, current: _ObjectState, now: datetime) -> None:
+        self._hourly_counts[key] += 1
+        if self._hourly_counts[key] > MOST_AN_HOUR:
             self.dropped += 1
             return
         if before is not None:
             self._append(key, before)
-        self._put(key, _version(key, found))
+        self._put(key, _build_version(key, current))
 
-    def _append(self, key: Key, present: _Present) -> None:
-        """Unless it is the newest that waits already."""
-        if (present.at, present.uid) != self._told.get(key):
-            self._put(key, _version(key, present))
+    def _append(self, key: Key, present: _ObjectState) -> None:
+        """Queue a version unless it is already the object's newest pending one."""
+        if (present.at, present.uid) != self._newest_pending.get(key):
+            self._put(key, _build_version(key, present))
 
     def _put(self, key: Key, version: Version) -> None:
         if len(self._waiting) >= MOST_WAITING:
             self.dropped += 1
             return
         self._waiting.append(version)
-        self._told[key] = (version.at, version.uid)
+        self._newest_pending[key] = (version.at, version.uid)
 
 
 def key_of_object(kind: Kind, obj: Object) -> Key:
-    """As a watch names it."""
+    """Return the journal key of a watched object."""
     return Key(kind, fields.namespace(obj) or None, fields.name(obj))
 
 
-def _left_out(key: Key) -> bool:
-    return is_store(key.kind, key.name) or (key.kind == CONFIG_MAP and key.name in _OF_THE_CLUSTER)
+def _is_ignored(key: Key) -> bool:
+    return is_store(key.kind, key.name) or (key.kind == CONFIG_MAP and key.name in _SYSTEM_CONFIG_MAPS)
 
 
-def _present(kind: Kind, obj: Object, before: _Present | None, now: datetime) -> _Present:
+def _capture_state(kind: Kind, obj: Object, before: _ObjectState | None, now: datetime) -> _ObjectState:
     uid, edit = fields.text(obj, "metadata", "uid"), last_edit(obj, kind)
     if kind == SECRET:
-        # Only its metadata was asked for: who wrote it, and when, is all that is known.
-        written = repr(edit).encode()
+        # Only the metadata of Secrets is watched, so only the writer and time are known.
+        encoded = repr(edit).encode()
     else:
-        written = json.dumps(content(kind, obj), sort_keys=True, separators=(",", ":")).encode()
-    seal = hashlib.blake2b(written, digest_size=16).digest()
+        encoded = json.dumps(content(kind, obj), sort_keys=True, separators=(",", ":")).encode()
+    seal = hashlib.blake2b(encoded, digest_size=16).digest()
     if before is not None and before.seal == seal and before.uid == uid:
         return before
-    born = fields.created(obj) or now
+    created_at = fields.created(obj) or now
     if edit is None or (before is not None and edit.at <= before.at and now - edit.at > _SAME_SECOND):
-        # Who only takes fields away, or writes through the subresource scale, is not on record with a time.
-        edit = Edit(now if before is not None and before.uid == uid else born, "")
-    packed = zlib.compress(written, 1) if kind != SECRET and len(written) <= LARGEST else None
-    created = (before is None or before.uid != uid) and edit.at - born <= _SAME_SECOND
-    return _Present(uid, edit.at, edit.by, seal, packed, created)
+        # Removing fields or writing through the scale subresource leaves no timestamp in managedFields.
+        edit = Edit(now if before is not None and before.uid == uid else created_at, "")
+    packed = zlib.compress(encoded, 1) if kind != SECRET and len(encoded) <= LARGEST else None
+    created = (before is None or before.uid != uid) and edit.at - created_at <= _SAME_SECOND
+    return _ObjectState(uid, edit.at, edit.by, seal, packed, created)
 
 
-def _version(key: Key, present: _Present) -> Version:
-    """Redacted only now: most objects never change."""
-    about = Version(*key, uid=present.uid, at=present.at, by=present.by, content=None, digest="")
-    about = replace(about, created=present.created)
+def _build_version(key: Key, present: _ObjectState) -> Version:
+    """Build a redacted version. Redaction is deferred to this point because most objects never change."""
+    version = Version(*key, uid=present.uid, at=present.at, by=present.by, content=None, digest="")
+    version = replace(version, created=present.created)
     if present.packed is None:
-        return replace(about, digest=digest_of({"at": present.at.isoformat(), "by": present.by}))
-    whole: Object = json.loads(zlib.decompress(present.packed))
-    shown = redact_object(key.kind, whole, Redactor())
-    return replace(about, content=shown, digest=digest_of(shown), redacted=shown != whole)
+        return replace(version, digest=digest_of({"at": present.at.isoformat(), "by": present.by}))
+    original: Object = json.loads(zlib.decompress(present.packed))
+    redacted = redact_object(key.kind, original, Redactor())
+    return replace(version, content=redacted, digest=digest_of(redacted), redacted=redacted != original)

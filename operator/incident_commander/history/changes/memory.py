@@ -1,4 +1,4 @@
-"""What all journals remember together: nobody needs to be believed alone."""
+"""The combined view of both change journals, so that no single agent has to be trusted."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ from incident_commander.history.changes.watched import WRITERS
 from incident_commander.ports import Cluster, Version
 
 SILENT = timedelta(minutes=12)
-"""A journal says every five minutes that somebody looked, whatever changed."""
-_FRESH = timedelta(seconds=5)
-_CLOCKS = timedelta(minutes=1)
-"""Of what only took fields away each journal has its own time."""
+"""Age after which a journal is considered stale. Journals write a heartbeat every five minutes."""
+_CACHE_TTL = timedelta(seconds=5)
+_MAX_TIME_SKEW = timedelta(minutes=1)
+"""A field removal has no server timestamp, so each journal records its own time for it."""
 
-_Told = tuple[str, str, bool]
-"""Incarnation, digest, and whether it is whole: what journals can agree on. When each noticed a deletion differs."""
+_Signature = tuple[str, str, bool]
+"""The fields that journals must agree on: UID, digest and redaction flag. Observed deletion times may differ."""
 
 
 class Memory:
-    """``ChangeHistory`` of the journals in the operator's namespace, as this identity may read them."""
+    """A ``ChangeHistory`` backed by the journal ConfigMaps in the operator's namespace."""
 
     def __init__(self, cluster: Cluster, now: Callable[[], datetime], namespace: str) -> None:
         self._cluster = cluster
@@ -38,104 +38,115 @@ class Memory:
 
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
         """See ``ChangeHistory``."""
-        about = (kind.resource, namespace, name)
-        one, other = [_by_object(told) for told in await self._each(lambda named: named == about)]
-        return [version for key in one for version in _alike(one[key], other.get(key, []))]
+        identity = (kind.resource, namespace, name)
+        first, second = [
+            _group_by_object(journal) for journal in await self._read_journals(lambda named: named == identity)
+        ]
+        return [version for key in first for version in _iter_common_versions(first[key], second.get(key, []))]
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
         """See ``ChangeHistory``."""
-        found = await self._all(lambda named: namespace is None or named[1] in (None, namespace))
-        kept: list[Version] = []
-        open_: set[Key] = set()
-        """Objects of which the version before is still to come."""
-        for version in found:
+        versions = await self._read_merged(lambda named: namespace is None or named[1] in (None, namespace))
+        selected: list[Version] = []
+        needs_baseline: set[Key] = set()
+        """Objects whose last version before ``moment`` has not been reached yet."""
+        for version in versions:
             key = key_of(version)
             if is_store(version.kind, version.name):
-                continue  # of a journal that an earlier version kept
+                continue  # Earlier releases journaled the journal's own ConfigMaps.
             if version.at > moment:
-                open_.add(key)
-            elif key in open_:
-                open_.remove(key)
+                needs_baseline.add(key)
+            elif key in needs_baseline:
+                needs_baseline.remove(key)
             else:
                 continue
-            kept.append(version)
-        return kept
+            selected.append(version)
+        return selected
 
     async def findings(self, moment: datetime) -> Sequence[str]:
         """See ``ChangeHistory``."""
-        found: dict[str, list[str]] = {}
+        problems: dict[str, list[str]] = {}
         for writer in WRITERS:
             parts = await self._read(writer)
             until = max((part.until for part in parts if part.until), default=None)
             since = max((part.complete_since for part in parts if part.complete_since), default=None)
             if until is None or since is None:
-                found.setdefault("keeps no journal of changes, so that none is confirmed", []).append(writer.value)
+                problems.setdefault("no change journal exists, so changes cannot be confirmed", []).append(writer.value)
                 continue
             if self._now() - until > SILENT:
-                found.setdefault(f"is away: it remembers nothing since {_second(until)}", []).append(writer.value)
+                problems.setdefault(
+                    f"the change journal has not been updated since {_format_to_second(until)}", []
+                ).append(writer.value)
             if since > moment:
-                found.setdefault(f"may not remember changes before {_second(since)}", []).append(writer.value)
-        return [f"{' and '.join(names)}: {what}" for what, names in found.items()]
+                problems.setdefault(
+                    f"the change journal may be incomplete before {_format_to_second(since)}", []
+                ).append(writer.value)
+        return [f"{' and '.join(names)}: {problem}" for problem, names in problems.items()]
 
     async def _read(self, writer: Role) -> list[Part]:
-        now, known = self._now(), self._parts.get(writer)
-        if known is None or now - known[0] > _FRESH:
-            known = self._parts[writer] = (now, await read_parts(self._cluster, self._namespace, writer))
-        return known[1]
+        now, cached = self._now(), self._parts.get(writer)
+        if cached is None or now - cached[0] > _CACHE_TTL:
+            cached = self._parts[writer] = (now, await read_parts(self._cluster, self._namespace, writer))
+        return cached[1]
 
-    async def _all(self, wanted: Callable[[Named], bool]) -> list[Version]:
-        return agreed(*await self._each(wanted))
+    async def _read_merged(self, wanted: Callable[[Named], bool]) -> list[Version]:
+        return agreed(*await self._read_journals(wanted))
 
-    async def _each(self, wanted: Callable[[Named], bool]) -> list[list[Version]]:
-        """What each journal tells."""
-        told = []
+    async def _read_journals(self, wanted: Callable[[Named], bool]) -> list[list[Version]]:
+        """Return the matching versions of each journal."""
+        journals = []
         for writer in WRITERS:
             parts = sorted(await self._read(writer), key=lambda part: max(part.packs, default=""))
-            told.append([version for part in parts for version in part.versions(wanted)])
-        return told
+            journals.append([version for part in parts for version in part.versions(wanted)])
+        return journals
 
 
 def agreed(one: Sequence[Version], other: Sequence[Version]) -> list[Version]:
-    """What either journal tells, the newest first; ``confirmed`` where both tell it, and in the same order."""
-    ours, theirs = _by_object(one), _by_object(other)
-    found: list[Version] = []
-    for key in {**ours, **theirs}:
-        mine, others = ours.get(key, []), theirs.get(key, [])
-        left, right = [_told(version) for version in mine], [_told(version) for version in others]
+    """Merge two journals, newest first. A version is ``confirmed`` if both contain it in the same order."""
+    first_journal, second_journal = _group_by_object(one), _group_by_object(other)
+    merged: list[Version] = []
+    for key in {**first_journal, **second_journal}:
+        first, second = first_journal.get(key, []), second_journal.get(key, [])
+        left, right = [_get_signature(version) for version in first], [_get_signature(version) for version in second]
         same = {
-            block.a + place
+            block.a + index
             for block in SequenceMatcher(None, left, right, autojunk=False).get_matching_blocks()
-            for place in range(block.size)
+            for index in range(block.size)
         }
-        found += [replace(version, confirmed=place in same) for place, version in enumerate(mine)]
-        found += [
-            replace(version, confirmed=False) for version, told in zip(others, right, strict=True) if told not in left
+        merged += [replace(version, confirmed=index in same) for index, version in enumerate(first)]
+        merged += [
+            replace(version, confirmed=False)
+            for version, signature in zip(second, right, strict=True)
+            if signature not in left
         ]
-    # The newest first, also of those that were written in the same second.
-    return sorted(found, key=lambda version: version.at)[::-1]
+    # Sort and then reverse, so that versions from the same second are also newest first.
+    return sorted(merged, key=lambda version: version.at)[::-1]
 
 
-def _alike(one: Sequence[Version], other: Sequence[Version]) -> Iterator[Version]:
-    """Of one object, the newest first, until the journals differ: a lie hides versions, and moves none."""
-    for mine, theirs in zip(reversed(one), reversed(other), strict=False):
-        if _told(mine) != _told(theirs) or abs(mine.at - theirs.at) > _CLOCKS:
+def _iter_common_versions(first: Sequence[Version], second: Sequence[Version]) -> Iterator[Version]:
+    """Yield an object's versions, newest first, until the journals disagree.
+
+    A faulty journal can therefore hide versions but cannot reorder them.
+    """
+    for version, counterpart in zip(reversed(first), reversed(second), strict=False):
+        if _get_signature(version) != _get_signature(counterpart) or abs(version.at - counterpart.at) > _MAX_TIME_SKEW:
             return
-        yield mine
+        yield version
 
 
-def _by_object(versions: Sequence[Version]) -> dict[Key, list[Version]]:
-    """Oldest first, each once: what an object was is stored again with each of its changes."""
-    found: dict[Key, list[Version]] = {}
+def _group_by_object(versions: Sequence[Version]) -> dict[Key, list[Version]]:
+    """Group versions by object, oldest first, dropping the copy of the previous state stored with each change."""
+    grouped: dict[Key, list[Version]] = {}
     for version in sorted(versions, key=lambda version: version.at):
-        known = found.setdefault(key_of(version), [])
-        if not known or (_told(known[-1]), known[-1].at) != (_told(version), version.at):
-            known.append(version)
-    return found
+        history = grouped.setdefault(key_of(version), [])
+        if not history or (_get_signature(history[-1]), history[-1].at) != (_get_signature(version), version.at):
+            history.append(version)
+    return grouped
 
 
-def _told(version: Version) -> _Told:
+def _get_signature(version: Version) -> _Signature:
     return version.uid, version.digest, version.redacted
 
 
-def _second(at: datetime) -> str:
+def _format_to_second(at: datetime) -> str:
     return format_time(at.replace(microsecond=0)).replace(".000", "")

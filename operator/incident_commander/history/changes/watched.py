@@ -1,4 +1,4 @@
-"""What the journal remembers, and who keeps it."""
+"""The kinds that the change journal watches, and the agents that write it."""
 
 from __future__ import annotations
 
@@ -8,8 +8,7 @@ from incident_commander.api.names import GROUP
 from incident_commander.api.role import Role
 
 WRITERS = (Role.DETECTION, Role.VERIFICATION)
-"""Neither says which change is to blame (diagnosis) nor proposes to go back (resolution): who does is not also the one
-that remembers what it was."""
+"""The agents that write journals. For separation of duties, they neither diagnose changes nor propose reverts."""
 
 WATCHED: tuple[Kind, ...] = (
     kinds.DEPLOYMENT,
@@ -35,13 +34,13 @@ WATCHED: tuple[Kind, ...] = (
 )
 
 STORE = "incident-commander-changes-"
-"""Each writer's ConfigMaps in the operator's namespace are named by this, its role and a number."""
+"""Name prefix of the journal ConfigMaps, followed by the writer's role and a number."""
 LABEL = f"{GROUP}/journal"
-"""Of these ConfigMaps: a watch leaves them out, for each of them is large and changes with every change."""
+"""Label of the journal ConfigMaps. Watches exclude them because they are large and change constantly."""
 PARTS = 4
-"""ConfigMaps of each writer."""
+"""The number of ConfigMaps per writer."""
 
 
 def store_names(writer: Role) -> tuple[str, ...]:
-    """The ConfigMaps of a writer. RBAC and admission name them too (``charts/``)."""
+    """Return the names of a writer's ConfigMaps. The chart's RBAC and admission rules list the same names."""
     return tuple(f"{STORE}{writer.value}-{number}" for number in range(PARTS))

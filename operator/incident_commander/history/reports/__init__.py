@@ -1,1 +1,1 @@
-"""Reports about Incidents: what was read becomes a document, and the document Markdown, a page or a PDF."""
+"""Incident and monthly reports, built as a ``Document`` and rendered as Markdown, HTML or PDF."""

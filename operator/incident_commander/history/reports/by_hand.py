@@ -1,4 +1,4 @@
-"""What was avoided: an estimate, held against how long people take without the operator. Pure."""
+"""Estimates of avoided downtime, compared with a baseline of manual recovery times. Pure."""
 
 from __future__ import annotations
 
@@ -15,18 +15,15 @@ from incident_commander.history.records import month_of
 from incident_commander.history.words.text import spaced, span
 
 ENOUGH = 5
-"""Incidents that a median says something about."""
+"""Minimum number of Incidents for a meaningful median."""
 ALONE = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
-_LEFT = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
-"""The operator had a fix, as it has for those that it fixes, and people did without it."""
+_MANUAL_OUTCOMES = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
+"""Outcomes in which a fix existed but was not applied, so the Incident is comparable to remediated ones."""
 
 
 @dataclass(frozen=True, slots=True)
 class Usual:
-    """How long people take on their own: half of the times are below ``half``, and half between ``low`` and ``high``.
-
-    ``low`` None: how far they are apart is not known.
-    """
+    """A baseline of manual recovery time: ``half`` is the median; ``low`` and ``high`` are the quartiles, if known."""
 
     half: timedelta
     basis: str
@@ -34,7 +31,7 @@ class Usual:
     high: timedelta | None = None
 
     def avoided(self, times: Sequence[timedelta]) -> Avoided:
-        """By how much Incidents were over sooner that took so long."""
+        """Return the total time by which these recovery times beat the baseline."""
 
         def sooner(than: timedelta | None) -> timedelta | None:
             return sum((max(timedelta(0), than - time) for time in times), timedelta(0)) if than is not None else None
@@ -44,7 +41,7 @@ class Usual:
 
 @dataclass(frozen=True, slots=True)
 class Avoided:
-    """An estimate, with its bounds where they are known."""
+    """An estimate of avoided downtime, with its bounds if known."""
 
     time: timedelta
     low: timedelta | None
@@ -52,50 +49,59 @@ class Avoided:
 
     @property
     def between(self) -> str:
-        """The bounds in words."""
+        """The bounds as text, or an empty string."""
         return f"{span(self.low)} to {span(self.high)}" if self.low is not None and self.high is not None else ""
 
 
 def usual(records: Sequence[Record], namespace: str, cause: str, told: ByHand | None) -> Usual | None:
-    """Of the same cause in that namespace, else of the whole namespace, else what its team says; None: nobody knows."""
-    left = [one for one in records if one.namespace == namespace and one.changed is None and one.outcome in _LEFT]
-    for some, of in (([one for one in left if cause and one.cause == cause], f" of {spaced(cause)}"), (left, "")):
-        times = times_of(some)
+    """Return the baseline for the cause in the namespace, else for the namespace, else the team's estimate, if any."""
+    manual = [
+        record
+        for record in records
+        if record.namespace == namespace and record.changed is None and record.outcome in _MANUAL_OUTCOMES
+    ]
+    for sample, qualifier in (
+        ([record for record in manual if cause and record.cause == cause], f" of {spaced(cause)}"),
+        (manual, ""),
+    ):
+        times = times_of(sample)
         if len(times) >= ENOUGH:
             low, _, high = quantiles([time.total_seconds() for time in times], n=4, method="inclusive")
-            since = min(month_of(one.began) for one in some)
-            basis = f"median of {len(times)} incidents{of} in {namespace} that people mended themselves since {since}"
+            since = min(month_of(record.began) for record in sample)
+            basis = f"median of {len(times)} incidents{qualifier} in {namespace} fixed manually since {since}"
             return Usual(half(times), basis, timedelta(seconds=low), timedelta(seconds=high))
     return Usual(timedelta(minutes=float(told.minutes)), told.basis) if told is not None else None
 
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """Fixed Incidents with what they are held against, those first by which most was avoided."""
+    """Remediated Incidents grouped by baseline, largest saving first."""
 
     found: Sequence[tuple[Usual, Sequence[timedelta], Avoided]]
     unknown: int
-    """Others, of which nobody knows how long people take."""
+    """The number of remediated Incidents without a baseline."""
 
     @property
     def total(self) -> timedelta:
-        """What was avoided in all."""
+        """The total avoided downtime."""
         return sum((avoided.time for _, _, avoided in self.found), timedelta(0))
 
 
 def held_against_people(own: Sequence[Record], records: Sequence[Record]) -> Held:
-    """Each of ``own`` that was fixed against how long the same people take without the operator."""
-    alike: dict[tuple[str, str, str], list[Record]] = defaultdict(list)
+    """Compare each remediated Incident in ``own`` with its baseline from ``records``."""
+    groups: dict[tuple[str, str, str], list[Record]] = defaultdict(list)
     for record in own:
         if record.outcome == Outcome.REMEDIATED and record.over is not None and not _lacks_impact(record):
-            told = record.by_hand.model_dump_json() if record.by_hand is not None else ""
-            alike[record.namespace, record.cause, told].append(record)
-    against: dict[Usual | None, list[timedelta]] = defaultdict(list)
-    for (namespace, cause, _), some in alike.items():
-        against[usual(records, namespace, cause, some[0].by_hand)] += times_of(some)
-    unknown = len(against.pop(None, []))
-    found = ((before, times, before.avoided(times)) for before, times in against.items() if before is not None)
-    return Held(sorted(found, key=lambda one: -one[2].time), unknown)
+            estimate = record.by_hand.model_dump_json() if record.by_hand is not None else ""
+            groups[record.namespace, record.cause, estimate].append(record)
+    by_baseline: dict[Usual | None, list[timedelta]] = defaultdict(list)
+    for (namespace, cause, _), group in groups.items():
+        by_baseline[usual(records, namespace, cause, group[0].by_hand)] += times_of(group)
+    unknown = len(by_baseline.pop(None, []))
+    savings = (
+        (baseline, times, baseline.avoided(times)) for baseline, times in by_baseline.items() if baseline is not None
+    )
+    return Held(sorted(savings, key=lambda saving: -saving[2].time), unknown)
 
 
 def _lacks_impact(record: Record) -> bool:
@@ -104,10 +110,10 @@ def _lacks_impact(record: Record) -> bool:
 
 
 def times_of(some: Sequence[Record]) -> list[timedelta]:
-    """From the first alert until the last one was resolved, of those of which that is known."""
+    """Return the recovery time of each record whose outage has a known end."""
     return [max(timedelta(0), record.over - record.began) for record in some if record.over is not None]
 
 
 def half(times: Sequence[timedelta]) -> timedelta:
-    """The time within which half of them were over."""
+    """Return the median duration."""
     return timedelta(seconds=median(time.total_seconds() for time in times))

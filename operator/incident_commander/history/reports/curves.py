@@ -1,4 +1,4 @@
-"""Which series a report shows, and what tells them apart. Pure."""
+"""Selection and labelling of the series that a report plots. Pure."""
 
 from __future__ import annotations
 
@@ -13,44 +13,53 @@ from incident_commander.history.reports.surroundings import Measured, Surroundin
 from incident_commander.history.words.text import spaced
 from incident_commander.ports import Series
 
-_MOST_PLOTS, _MOST_SERIES = 4, 6
+_MAX_PLOTS, _MAX_SERIES = 4, 6
 
 
 def curves(around: Surroundings, markers: Sequence[Marker]) -> list[Plot]:
-    """Those that moved, first those that the diagnosis cites. What nothing happened to says nothing."""
-    moved = [(one, series) for one in around.measured if (series := _moved(one.series))]
-    moved.sort(key=lambda pair: not pair[0].cited)
+    """Return plots of the series that are not constant, starting with those that the diagnosis cites."""
+    varying = [(result, series) for result in around.measured if (series := _select_varying(result.series))]
+    varying.sort(key=lambda pair: not pair[0].cited)
     return [
-        Plot(_title(one), one.query.unit, _named(series), _start(around, series), around.end, markers)
-        for one, series in moved[:_MOST_PLOTS]
+        Plot(
+            _format_title(result),
+            result.query.unit,
+            _label_series(series),
+            _get_start(around, series),
+            around.end,
+            markers,
+        )
+        for result, series in varying[:_MAX_PLOTS]
     ]
 
 
-def _start(around: Surroundings, series: Sequence[Series]) -> datetime:
-    """Nothing is drawn of a time of which nothing is known."""
-    return max(around.start, datetime.fromtimestamp(min(one.points[0][0] for one in series), UTC))
+def _get_start(context: Surroundings, series: Sequence[Series]) -> datetime:
+    """Return the plot's start time, skipping any initial period without data."""
+    return max(context.start, datetime.fromtimestamp(min(line.points[0][0] for line in series), UTC))
 
 
-def _moved(series: Sequence[Series]) -> list[Series]:
-    """The ones that went farthest."""
-    ranges = [(float(np.ptp(values)), one) for one in series if len(values := samples(one.points)[1]) > 1]
+def _select_varying(series: Sequence[Series]) -> list[Series]:
+    """Return the series with the largest range of values."""
+    ranges = [(float(np.ptp(values)), line) for line in series if len(values := samples(line.points)[1]) > 1]
     ranges.sort(key=lambda pair: -pair[0])
-    return [one for reach, one in ranges[:_MOST_SERIES] if reach > 0]
+    return [line for spread, line in ranges[:_MAX_SERIES] if spread > 0]
 
 
-def _title(measured: Measured) -> str:
+def _format_title(measured: Measured) -> str:
     return spaced(measured.query.name.replace("_", " ").capitalize()) or measured.query.promql
 
 
-def _named(series: Sequence[Series]) -> list[tuple[str, Series]]:
-    """Each by the labels that not all share."""
-    shared = set.intersection(*(set(one.labels.items()) for one in series)) if len(series) > 1 else set()
-    found = []
-    for one in series:
-        told = [text for key, text in sorted(one.labels.items()) if (key, text) not in shared and key not in _TECHNICAL]
-        found.append(("/".join(told) or "all", one))
-    return found
+def _label_series(series: Sequence[Series]) -> list[tuple[str, Series]]:
+    """Name each series by the labels that distinguish it from the others."""
+    shared = set.intersection(*(set(line.labels.items()) for line in series)) if len(series) > 1 else set()
+    labelled = []
+    for line in series:
+        values = [
+            text for key, text in sorted(line.labels.items()) if (key, text) not in shared and key not in _HIDDEN_LABELS
+        ]
+        labelled.append(("/".join(values) or "all", line))
+    return labelled
 
 
-_TECHNICAL = frozenset({"__name__", "id", "image", "job", "instance", "metrics_path", "node", "uid", "endpoint"})
-"""What says nothing to people, or follows from the other labels."""
+_HIDDEN_LABELS = frozenset({"__name__", "id", "image", "job", "instance", "metrics_path", "node", "uid", "endpoint"})
+"""Labels omitted from legends because they are internal or redundant."""

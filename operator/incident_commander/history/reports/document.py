@@ -1,4 +1,4 @@
-"""What a report says, whatever it is written as. All texts are text: no writer reads markup in them."""
+"""The format-independent content of a report. All strings are plain text, which renderers escape."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from incident_commander.ports import Series
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """A number that counts, with what it means, and what it rests on."""
+    """A headline number, with its caption and basis."""
 
     value: str
     meaning: str
@@ -28,7 +28,7 @@ class Prose:
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """``text`` is ours, ``said`` the words of others or a command."""
+    """A list item. ``said`` is an optional quotation or command, rendered as code."""
 
     text: str
     said: str = ""
@@ -36,7 +36,7 @@ class Line:
 
 @dataclass(frozen=True, slots=True)
 class Items:
-    """A list. ``to_do``: with a box for each."""
+    """A list, with checkboxes if ``to_do`` is set."""
 
     lines: Sequence[Line]
     to_do: bool = False
@@ -44,7 +44,7 @@ class Items:
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """Rows below their heads; the last column may hold long text."""
+    """A table. The last column may hold long text."""
 
     heads: Sequence[str]
     rows: Sequence[Sequence[str]]
@@ -54,7 +54,7 @@ class Table:
 
 @dataclass(frozen=True, slots=True)
 class Diff:
-    """What was changed: each line with ``-``, ``+``, or a blank for where it stands."""
+    """A diff. Each line is marked ``-``, ``+``, or blank for a field path."""
 
     title: str
     lines: Sequence[tuple[str, str]]
@@ -62,7 +62,7 @@ class Diff:
 
 @dataclass(frozen=True, slots=True)
 class Marker:
-    """A moment that matters."""
+    """A labelled point in time on a plot."""
 
     at: datetime
     name: str
@@ -71,12 +71,12 @@ class Marker:
 
 @dataclass(frozen=True, slots=True)
 class Plot:
-    """Series of one unit over one time."""
+    """Time series that share a unit and a time range."""
 
     title: str
     unit: str
     series: Sequence[tuple[str, Series]]
-    """By what tells them apart."""
+    """Pairs of legend label and series."""
     start: datetime
     end: datetime
     markers: Sequence[Marker] = ()
@@ -84,7 +84,7 @@ class Plot:
 
 @dataclass(frozen=True, slots=True)
 class Bars:
-    """How many there are of each, in the order given."""
+    """A bar chart, in the order given."""
 
     title: str
     bars: Sequence[tuple[str, float]]
@@ -95,7 +95,7 @@ Block = Prose | Items | Table | Diff | Plot | Bars
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """A heading, and what stands below it. One without blocks is left out."""
+    """A heading and its content. Empty sections are omitted."""
 
     title: str
     blocks: Sequence[Block]
@@ -103,7 +103,7 @@ class Section:
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """``verdict`` is what who reads nothing else should know, ``summary`` the next answers by their question."""
+    """A report. ``verdict`` is its headline, and ``summary`` holds the key facts as pairs of label and text."""
 
     title: str
     verdict: str

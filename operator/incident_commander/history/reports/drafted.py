@@ -1,4 +1,4 @@
-"""What language models wrote about an Incident, marked as theirs. Pure."""
+"""The report section written by language models, labelled as such. Pure."""
 
 from __future__ import annotations
 
@@ -11,17 +11,18 @@ from incident_commander.history.words.text import spaced
 
 
 def drafted(found: Explanation | None) -> Iterator[Block]:
-    """The draft of a post-incident text, and what may lie behind it: each sentence with what it cites."""
+    """Yield the model-written summary and hypotheses, each sentence with its citations."""
     if found is None or not (found.summary or found.hypotheses or found.claims):
         return
-    named = dict.fromkeys(answer.model for answer in found.answers) or [found.model]
-    yield Prose(
-        f"Written by {', '.join(named)}. What is cited exists; whether it shows what is said is for you to judge."
-    )
-    told: list[tuple[str, Claim]] = [(passage.part.value, passage) for passage in found.summary]
-    told += [("Cause", claim) for claim in found.claims]
-    told += [(f"Supposed: {spaced(one.cause)}, {one.confidence}%", one) for one in found.hypotheses]
+    models = dict.fromkeys(answer.model for answer in found.answers) or [found.model]
+    yield Prose(f"Written by {', '.join(models)}. The cited evidence exists; check that it supports each statement.")
+    claims: list[tuple[str, Claim]] = [(passage.part.value, passage) for passage in found.summary]
+    claims += [("Cause", claim) for claim in found.claims]
+    claims += [
+        (f"Hypothesis: {spaced(hypothesis.cause)}, {hypothesis.confidence}%", hypothesis)
+        for hypothesis in found.hypotheses
+    ]
     yield Table(
-        ("Part", "Sentence", "Rests on"),
-        [(part, claim.text, "; ".join(map(where, claim.evidence))) for part, claim in told],
+        ("Part", "Sentence", "Evidence"),
+        [(part, claim.text, "; ".join(map(where, claim.evidence))) for part, claim in claims],
     )

@@ -1,4 +1,4 @@
-"""A plot as lines and labels on a plane, for whoever draws them: a page, or a PDF. Pure."""
+"""Plot layout as strokes and labels, shared by the HTML and PDF renderers. Pure."""
 
 from __future__ import annotations
 
@@ -16,18 +16,18 @@ from incident_commander.evidence.series.samples import Array
 from incident_commander.history.reports.document import Marker, Plot
 
 COLOURS = ("#0072b2", "#d55e00", "#009e73", "#cc79a7", "#b8860b", "#56b4e9")
-"""Of series: they can be told apart by everybody (Okabe and Ito), on white and on black."""
+"""Series colours from the colour-blind-safe Okabe-Ito palette, legible on light and dark backgrounds."""
 _LEFT, _RIGHT, _BOTTOM, _ROW = 58.0, 10.0, 18.0, 13.0
-_CHARACTER = 6.2
+_CHARACTER_WIDTH = 6.2
 """Width of a character of a label."""
 _TICKS = (15, 30, 60, 120, 300, 600, 900, 1800, 3600, 7200, 10800, 21600, 43200, 86400)
-_GAP = 3.5
-"""So many times the usual distance of two samples is no line, but nothing known."""
+_MAX_GAP_INTERVALS = 3.5
+"""A line is broken where samples are further apart than this multiple of the median interval."""
 
 
 @dataclass(frozen=True, slots=True)
 class Stroke:
-    """A line through points. ``role``: grid, or a tone of a marker; else ``series`` is the number of its colour."""
+    """A polyline. ``role`` is "grid" or a marker's tone; if it is empty, ``series`` selects the colour."""
 
     points: Sequence[tuple[float, float]]
     role: str = ""
@@ -46,10 +46,10 @@ class Label:
 
 
 def drawing(plot: Plot, width: float, height: float) -> Iterator[Stroke | Label]:
-    """From the top left corner, as SVG counts."""
+    """Lay out a plot. The origin is the top left corner, as in SVG."""
     lines = [samples(series.points) for _, series in plot.series]
-    low, high, ticks = _scale(np.concatenate([values for _, values in lines]), plot.unit)
-    marked, rows = _rows(plot, width)
+    low, high, ticks = _compute_y_axis(np.concatenate([values for _, values in lines]), plot.unit)
+    marked, rows = _assign_marker_rows(plot, width)
     top, bottom = 6 + _ROW * rows, height - _BOTTOM
 
     def x(at: float) -> float:
@@ -62,24 +62,24 @@ def drawing(plot: Plot, width: float, height: float) -> Iterator[Stroke | Label]
     for tick in ticks:
         yield Stroke([(_LEFT, y(tick)), (width - _RIGHT, y(tick))], "grid")
         yield Label(_LEFT - 6, y(tick) + 4, written(tick, plot.unit), "end")
-    for at in _moments(plot, width):
-        if x(at) < _LEFT + 2 * _CHARACTER:
-            continue  # the lowest number stands there
+    for at in _compute_time_ticks(plot, width):
+        if x(at) < _LEFT + 2 * _CHARACTER_WIDTH:
+            continue  # It would overlap the lowest y-axis label.
         yield Label(x(at), height - 4, datetime.fromtimestamp(at, UTC).strftime("%H:%M"))
     for number, (times, values) in enumerate(lines):
-        for part in _unbroken(times, values):
+        for part in _split_at_gaps(times, values):
             yield Stroke([(x(at), y(value)) for at, value in part], series=number)
     for marker, row in marked:
         at = x(marker.at.timestamp())
         yield Stroke([(at, 6 + _ROW * (row + 1)), (at, bottom)], marker.tone)
-        near = at > width - _RIGHT - len(marker.name) * _CHARACTER
+        near = at > width - _RIGHT - len(marker.name) * _CHARACTER_WIDTH
         yield Label(
             at + (-3 if near else 3), 3 + _ROW * (row + 1), marker.name, "end" if near else "start", marker.tone
         )
 
 
 def written(value: float, unit: str) -> str:
-    """A number with its unit, as short as people like it."""
+    """Format a value compactly with its unit."""
     if unit == "bytes":
         return readable(value)
     if unit == "ratio":
@@ -87,16 +87,16 @@ def written(value: float, unit: str) -> str:
     return f"{value:.3g}" + (f" {unit}" if unit in ("ms", "s") else "")
 
 
-_FLAT = 1e-300
-"""So near to nothing that a part of it is nothing."""
+_MIN_RANGE = 1e-300
+"""Smaller ranges would underflow when divided into ticks."""
 
 
-def _scale(values: Array, unit: str) -> tuple[float, float, list[float]]:
-    """From zero, unless that would flatten everything; and a few round numbers between."""
+def _compute_y_axis(values: Array, unit: str) -> tuple[float, float, list[float]]:
+    """Return the y-axis bounds and ticks. The axis starts at zero unless that would flatten the plot."""
     low, high = float(np.min(values)), float(np.max(values))
     low = min(low, 0.0) if low < 0 or low < high / 2 else low
-    if high - low < _FLAT:
-        high = low + (abs(low) if abs(low) >= _FLAT else 1.0)
+    if high - low < _MIN_RANGE:
+        high = low + (abs(low) if abs(low) >= _MIN_RANGE else 1.0)
     if unit == "bytes":
         step = 2.0 ** math.ceil(math.log2((high - low) / 4))
     else:
@@ -107,35 +107,35 @@ def _scale(values: Array, unit: str) -> tuple[float, float, list[float]]:
     return low, high, [step * number for number in range(first, first + 6) if step * number <= high * (1 + 1e-9)]
 
 
-def _moments(plot: Plot, width: float) -> list[float]:
+def _compute_time_ticks(plot: Plot, width: float) -> list[float]:
     start, end = plot.start.timestamp(), plot.end.timestamp()
     step = next((tick for tick in _TICKS if (end - start) / tick <= width / 80), _TICKS[-1])
     return [float(at) for at in range(math.ceil(start / step) * step, int(end) + 1, step)][:20]
 
 
-def _rows(plot: Plot, width: float) -> tuple[list[tuple[Marker, int]], int]:
-    """Markers with the row of their label, so that none covers another, and how many rows there are."""
+def _assign_marker_rows(plot: Plot, width: float) -> tuple[list[tuple[Marker, int]], int]:
+    """Assign each marker a label row without overlaps, and return the assignments and the row count."""
     start, end = plot.start.timestamp(), plot.end.timestamp()
     scale = (width - _LEFT - _RIGHT) / max(end - start, 1)
     ends: list[float] = []
-    found = []
+    assigned = []
     for marker in plot.markers:
         at = marker.at.timestamp()
         if not start <= at <= end:
             continue
-        place = (at - start) * scale
-        row = next((row for row, taken in enumerate(ends) if taken < place), len(ends))
-        ends[row : row + 1] = [place + len(marker.name) * _CHARACTER + 8]
-        found.append((marker, row))
-    return found, len(ends)
+        offset = (at - start) * scale
+        row = next((row for row, row_end in enumerate(ends) if row_end < offset), len(ends))
+        ends[row : row + 1] = [offset + len(marker.name) * _CHARACTER_WIDTH + 8]
+        assigned.append((marker, row))
+    return assigned, len(ends)
 
 
-def _unbroken(times: Array, values: Array) -> Iterator[list[tuple[float, float]]]:
-    usual = float(np.median(np.diff(times))) if len(times) > 1 else 0.0
-    breaks = np.flatnonzero(np.diff(times) > usual * _GAP) + 1
+def _split_at_gaps(times: Array, values: Array) -> Iterator[list[tuple[float, float]]]:
+    interval = float(np.median(np.diff(times))) if len(times) > 1 else 0.0
+    breaks = np.flatnonzero(np.diff(times) > interval * _MAX_GAP_INTERVALS) + 1
     for part in np.split(np.column_stack([times, values]), breaks):
         yield [(float(at), float(value)) for at, value in part]
 
 
 TONES = {Tone.GOOD: "#1a7f37", Tone.BAD: "#cf222e", Tone.PLAIN: "#6e7781"}
-"""Of markers."""
+"""Marker colours."""

@@ -1,4 +1,4 @@
-"""What to do so that an Incident does not come back, as far as it shows. Pure."""
+"""Action items that help prevent an Incident from recurring. Pure."""
 
 from __future__ import annotations
 
@@ -19,69 +19,71 @@ from incident_commander.history.words.text import span
 from incident_commander.ports import Object
 
 _SERVING = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
-_TO_GIVE = ("Forbidden", "no Prometheus is configured")
-"""In the gaps of a diagnosis (``evidence/request_budget.py``, ``evidence/gatherer.py``)."""
+_FIXABLE_GAP_MARKERS = ("Forbidden", "no Prometheus is configured")
+"""Markers of the evidence gaps that an administrator can fix."""
 _LONG_WAIT = timedelta(minutes=5)
 
 
 def lessons(incident: Incident, around: Surroundings) -> list[Line]:
-    """Each one thing to do; the most certain first."""
+    """Return the action items, the most certain first."""
     attempts = incident.status.execution.attempts
-    found = [line for attempt in attempts for line in _of_attempt(incident, attempt)]
-    found += _of_alerts(incident)
-    found += _of_target(around.target) if around.target is not None else []
-    found += _of_people(incident)
-    found += [
-        Line("Let the operator read what it could not, or the next diagnosis lacks it, too", gap)
-        for gap in _gaps(incident)
+    items = [line for attempt in attempts for line in _suggest_for_attempt(incident, attempt)]
+    items += _suggest_for_alerts(incident)
+    items += _suggest_for_target(around.target) if around.target is not None else []
+    items += _suggest_for_delays(incident)
+    items += [
+        Line("Give the operator access to this data, or the next diagnosis will also lack it", gap)
+        for gap in _list_fixable_gaps(incident)
     ]
-    return list(dict.fromkeys(found))
+    return list(dict.fromkeys(items))
 
 
-def _of_attempt(incident: Incident, attempt: Attempt) -> Iterator[Line]:
+def _suggest_for_attempt(incident: Incident, attempt: Attempt) -> Iterator[Line]:
     cause = incident.status.plan.cause.value if incident.status.plan is not None else incident.status.cause
-    found, asked = measured(incident, attempt), incident.undo_asked(attempt)
-    if asked and attempt.outcome is StepOutcome.UNDONE and found is not CheckResult.FAIL:
-        done = "had helped" if found is CheckResult.PASS else "was done"
-        yield Line(f"Mend {cause} in the way that you want: what {done} against it was taken back")
-    elif attempt.outcome in (StepOutcome.UNDONE, StepOutcome.UNDO_FAILED) and found is not CheckResult.PASS:
+    result, undo_requested = measured(incident, attempt), incident.undo_asked(attempt)
+    if undo_requested and attempt.outcome is StepOutcome.UNDONE and result is not CheckResult.FAIL:
+        state = "verified" if result is CheckResult.PASS else "applied"
+        yield Line(f"Fix {cause} another way: a user undid the {state} fix")
+    elif attempt.outcome in (StepOutcome.UNDONE, StepOutcome.UNDO_FAILED) and result is not CheckResult.PASS:
         yield Line(
-            f"Find out why {attempt.runbook or 'the fix'} did not help against {cause}: was it another cause, "
-            "or is it the wrong fix for that?"
+            f"Find out why {attempt.runbook or 'the fix'} did not resolve {cause}: was the diagnosis or the fix wrong?"
         )
     if attempt.outcome is not StepOutcome.APPLIED:
         return
-    if (back := next((s for s in attempt.steps if s.action is ActionName.ROLLBACK_ROLLOUT), None)) is not None:
-        why = next((found.summary for found in incident.status.hypotheses if found.cause.value == cause), cause)
-        yield Line(f"Mend the cause before {back.target.short} is released again: {why}")
-    told: set[str] = set()
-    of_nodes = [step for step in attempt.steps if step.target.kind == "Node"]
-    for step in of_nodes or attempt.steps:  # pods that left a node were not to blame
-        line = _of_step(step)
-        if step.outcome is StepOutcome.APPLIED and line is not None and line.text not in told:
-            told.add(line.text)
+    if (rollback := next((s for s in attempt.steps if s.action is ActionName.ROLLBACK_ROLLOUT), None)) is not None:
+        summary = next(
+            (hypothesis.summary for hypothesis in incident.status.hypotheses if hypothesis.cause.value == cause), cause
+        )
+        yield Line(f"Fix the cause before {rollback.target.short} is released again: {summary}")
+    seen: set[str] = set()
+    node_steps = [step for step in attempt.steps if step.target.kind == "Node"]
+    for step in node_steps or attempt.steps:  # Pods evicted from a faulty node need no action item.
+        line = _suggest_for_step(step)
+        if step.outcome is StepOutcome.APPLIED and line is not None and line.text not in seen:
+            seen.add(line.text)
             yield line
 
 
-def _of_step(step: StepRecord) -> Line | None:
-    """By what it wrote: to have changed a setting, to have begun anew, and to have put a node aside ask for others."""
+def _suggest_for_step(step: StepRecord) -> Line | None:
+    """Return the action item for a step, depending on whether it changed a node, restarted pods or edited a field."""
     if step.verb is Verb.NONE:
         return None
-    found = [] if step.verb is not Verb.PATCH else changes(step.operations, step.pre_image)
+    diff = [] if step.verb is not Verb.PATCH else changes(step.operations, step.pre_image)
     if step.target.kind == "Node":
+        return Line(f"Repair or replace {step.target}, then uncordon it", f"kubectl uncordon {step.target.name}")
+    if not diff or restarts(diff):
         return Line(
-            f"Repair or replace {step.target}, then let it take pods again", f"kubectl uncordon {step.target.name}"
+            f"Find out why {step.target.kind} {step.target.name} failed: a restart clears the symptom, not the root "
+            "cause"
         )
-    if not found or restarts(found):
-        return Line(
-            f"Find out what brought {step.target.kind} {step.target.name} into that state: "
-            "to begin anew takes away the state, not its reason"
-        )
-    return Line(f"Make the same change where {step.target} is deployed from, or it comes back", in_words(found))
+    return Line(
+        f"Make the same change in the source manifests of {step.target}, or the next deployment reverts it",
+        in_words(diff),
+    )
 
 
-def _of_alerts(incident: Incident) -> Iterator[Line]:
-    """Alerts that called people for nothing."""
+def _suggest_for_alerts(incident: Incident) -> Iterator[Line]:
+    """Suggest tuning alerts that resolved without intervention."""
     status = incident.status
     if (
         status.outcome is not Outcome.SELF_HEALED
@@ -94,52 +96,50 @@ def _of_alerts(incident: Incident) -> Iterator[Line]:
     time = lasted(incident)
     after = f" after {span(time)}" if time is not None else ""
     yield Line(
-        f"Let the alert wait longer (`for`), or make it say what is wrong: it ended{after} with nobody's help", names
+        f"Increase the alert's `for` duration or make it more specific: it resolved{after} without intervention", names
     )
 
 
-def _of_target(target: Object) -> Iterator[Line]:
-    """What is missing in the target as it is now."""
+def _suggest_for_target(target: Object) -> Iterator[Line]:
+    """Suggest a readiness probe, a memory limit or more replicas if the workload lacks them."""
     kind, name = fields.text(target, "kind"), fields.name(target)
     if kind not in _SERVING:
         return
     for container in fields.items(target, "spec", "template", "spec", "containers"):
-        about = f"container {fields.text(container, 'name')} of {kind} {name}"
+        subject = f"container {fields.text(container, 'name')} of {kind} {name}"
         if fields.items(container, "ports") and not fields.mapping(container, "readinessProbe"):
-            yield Line(
-                f"Give {about} a readiness probe: without one a release that does not answer replaces one that does"
-            )
+            yield Line(f"Give {subject} a readiness probe: without one, a broken release replaces healthy pods")
         if not fields.text(container, "resources", "limits", "memory"):
-            yield Line(f"Give {about} a memory limit: without one it can take the memory of its neighbours")
+            yield Line(f"Give {subject} a memory limit: without one it can starve other pods on the node")
     if kind == "Deployment" and fields.integer(target, "spec", "replicas") == 1:
-        yield Line(f"Let {kind} {name} run more than one pod, if it can: each restart of a single one is an outage")
+        yield Line(f"Run more than one replica of {kind} {name} if possible: with one, every restart is an outage")
 
 
-def _of_people(incident: Incident) -> Iterator[Line]:
-    """Where the time went."""
+def _suggest_for_delays(incident: Incident) -> Iterator[Line]:
+    """Suggest policy changes if approval, Observe mode or a guard delayed the fix."""
     status = incident.status
-    asked = _first(incident, Reason.APPROVAL_REQUIRED)
-    answered = _first(incident, Reason.APPROVED, Reason.REJECTED, Reason.APPROVAL_EXPIRED)
-    if asked is not None and answered is not None and answered - asked >= _LONG_WAIT:
+    requested_at = _find_first_time(incident, Reason.APPROVAL_REQUIRED)
+    decided_at = _find_first_time(incident, Reason.APPROVED, Reason.REJECTED, Reason.APPROVAL_EXPIRED)
+    if requested_at is not None and decided_at is not None and decided_at - requested_at >= _LONG_WAIT:
         policy = f" in RemediationPolicy {status.policy}" if status.policy else ""
         yield Line(
-            f"It waited {span(answered - asked)} for a decision: reach somebody sooner, "
-            f"or let such fixes go ahead (mode Auto{policy})"
+            f"The plan waited {span(decided_at - requested_at)} for a decision: page approvers sooner, or apply such "
+            f"fixes automatically (mode Auto{policy})"
         )
     if status.outcome is Outcome.RECOMMENDED and status.mode == Mode.OBSERVE:
         policy = f"RemediationPolicy {status.policy}" if status.policy else "a RemediationPolicy"
-        yield Line(f"If the recommended fix was right, let {policy} carry out such ones (mode Approve or Auto)")
+        yield Line(f"If the recommended fix was right, let {policy} apply such fixes (mode Approve or Auto)")
     yield from (
-        Line(f"Decide whether this should hold such a fix back again: {guard.reason}", guard.message)
+        Line(f"Review whether this guard should block such fixes: {guard.reason}", guard.message)
         for guard in status.execution.guards
         if not guard.allowed
     )
 
 
-def _first(incident: Incident, *reasons: Reason) -> datetime | None:
+def _find_first_time(incident: Incident, *reasons: Reason) -> datetime | None:
     return next((entry.at for entry in incident.status.timeline if entry.reason in reasons), None)
 
 
-def _gaps(incident: Incident) -> list[str]:
-    """What is missing for good, and a person can give. That a node did not answer once is nobody's task."""
-    return [gap for gap in incident.status.gaps if any(said in gap for said in _TO_GIVE)]
+def _list_fixable_gaps(incident: Incident) -> list[str]:
+    """Return the evidence gaps caused by permissions or configuration, ignoring transient failures."""
+    return [gap for gap in incident.status.gaps if any(marker in gap for marker in _FIXABLE_GAP_MARKERS)]

@@ -1,4 +1,4 @@
-"""The report about a month, for a team and for who pays for it. Pure."""
+"""The monthly report for teams and management. Pure."""
 
 from __future__ import annotations
 
@@ -26,16 +26,16 @@ from incident_commander.history.reports.document import (
 from incident_commander.history.statistics import HEADS, in_words, of_agents, of_runbooks
 from incident_commander.history.words.text import moment, spaced, span
 
-_MOST = 10
-_NAMED = 12
-_NONE = "No incidents ended in this month"
+_MAX_ROWS = 10
+_MAX_NAMES = 12
+_NO_INCIDENTS = "No incidents ended in this month"
 _WHEN_COUNTED = (
-    "An incident counts when its alerts are over, or an hour after its end; never if the coordinator was away for the "
-    "day after it"
+    "An incident is recorded when its alerts resolve, or an hour after it ends. It is skipped if the coordinator is "
+    "down for the whole following day"
 )
-_TRIED = 3
-"""Times that a fix must have been right before it is put forward for Auto."""
-_SPANS = (
+_MIN_ACCEPTED_FIXES = 3
+"""How often a fix must have been accepted before mode Auto is suggested."""
+_DURATION_BUCKETS = (
     ("up to 1 min", timedelta(minutes=1)),
     ("up to 5 min", timedelta(minutes=5)),
     ("up to 15 min", timedelta(minutes=15)),
@@ -43,7 +43,7 @@ _SPANS = (
     ("up to 4 h", timedelta(hours=4)),
     ("longer", timedelta.max),
 )
-_NOT_TOUCHED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
+_NOT_APPLIED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
 
 
 def month_report(
@@ -52,38 +52,42 @@ def month_report(
     scope: str,
     incomplete: Sequence[str],
     now: datetime,
-    nothing: str = _NONE,
+    nothing: str = _NO_INCIDENTS,
     uncounted: Sequence[str] = (),
 ) -> Document:
-    """``records``: of this month and of those before it. ``scope``: whose, for the title. ``nothing``: what is said
-    where there are none. ``uncounted``: names of Incidents that ended in it and have no record.
+    """Build the report for ``month`` from the ``records`` of that month and earlier ones.
+
+    ``scope`` names the team or namespace in the title. ``nothing`` is the headline if there are no records.
+    ``uncounted`` names Incidents that ended in the month but have no record.
     """
-    own = [record for record in records if month_of(record.ended) == month]
-    alone = [record for record in own if _alone(record)]
-    held = held_against_people(own, records)
+    current = [record for record in records if month_of(record.ended) == month]
+    automatic = [record for record in current if _is_automatic(record)]
+    comparison = held_against_people(current, records)
     sections = (
-        Section("How long it took until all was well", [*_durations(own)]),
-        Section("Month by month", [_trend(records)] if records else []),
-        Section("What it cost", [*_cost(own)]),
-        Section("What was avoided (estimate)", [*_avoided(held)]),
-        Section("How they ended", [*_ends(own)]),
-        Section("What to let it do by itself next", [*_next(records)]),
-        Section("How often Runbooks and agents were right", [*_standings(records)]),
-        Section("Why people were needed", [*_reasons(own)]),
-        Section("Alerts that called for nothing", [*_noisy(own)]),
-        Section("Fixes that did not help, or were taken back", [*_wrong(own)]),
-        Section("Not whole", [*_missing(incomplete, uncounted)]),
+        Section("Time to recovery", [*_build_durations(current)]),
+        Section("Monthly trend", [_build_trend(records)] if records else []),
+        Section("Impact", [*_build_impact(current)]),
+        Section("Avoided downtime (estimate)", [*_build_avoided(comparison)]),
+        Section("Outcomes", [*_build_outcomes(current)]),
+        Section("Candidates for automation", [*_build_auto_candidates(records)]),
+        Section("Runbook and agent accuracy", [*_build_accuracy(records)]),
+        Section("Reasons for manual action", [*_build_manual_reasons(current)]),
+        Section("Noisy alerts", [*_build_noisy_alerts(current)]),
+        Section("Failed or undone fixes", [*_build_failed_fixes(current)]),
+        Section("Missing data", [*_build_missing_data(incomplete, uncounted)]),
     )
-    none = "None of the incidents that ended in this month is counted yet" if uncounted else nothing
-    share = f"{len(alone)} of {len(own)} incidents were over without people" if own else none
+    empty_headline = "None of the incidents that ended in this month is counted yet" if uncounted else nothing
+    headline = (
+        f"{len(automatic)} of {len(current)} incidents resolved without manual action" if current else empty_headline
+    )
     return Document(
         title=f"{datetime.fromisoformat(f'{month}-01'):%B %Y}, {scope}",
-        verdict=share,
-        tone=Tone.GOOD if own and len(alone) * 2 >= len(own) else Tone.PLAIN,
+        verdict=headline,
+        tone=Tone.GOOD if current and len(automatic) * 2 >= len(current) else Tone.PLAIN,
         summary=[],
         figures=[
-            *_figures(own, [record for record in records if month_of(record.ended) == month_before(month)]),
-            *([Figure(span(held.total), "avoided", "an estimate; see below")] if held.total else []),
+            *_build_figures(current, [record for record in records if month_of(record.ended) == month_before(month)]),
+            *([Figure(span(comparison.total), "avoided", "an estimate; see below")] if comparison.total else []),
         ],
         sections=[section for section in sections if section.blocks],
         footer=f"From the records of ended Incidents, as of {moment(now)}. Times are UTC.",
@@ -91,220 +95,232 @@ def month_report(
 
 
 def nothing_in(month: str, namespace: str | None, team: str | None, records: Sequence[Record], now: datetime) -> str:
-    """Why there may be nothing to tell, and of what there is something. ``records``: of everybody."""
+    """Explain why a report is empty, and list what has records. ``records`` must be unfiltered."""
     if month > month_of(now):
-        return f"This month is yet to come; {_there(month_of(record.ended) for record in records)}"
-    for what, asked, known in (
+        return f"This month is in the future; {_describe_available(month_of(record.ended) for record in records)}"
+    for label, requested, known in (
         ("namespace", namespace, {record.namespace for record in records}),
         ("team", team, {record.team for record in records}),
     ):
-        if asked is not None and asked not in known:
-            return f"No incident of {what} {asked} is on record; {_there(known)}"
-    own = [record for record in records if namespace in (None, record.namespace) and team in (None, record.team)]
-    return f"{_NONE}; {_there(month_of(record.ended) for record in own)}"
+        if requested is not None and requested not in known:
+            return f"No incident of {label} {requested} is on record; {_describe_available(known)}"
+    matching = [record for record in records if namespace in (None, record.namespace) and team in (None, record.team)]
+    return f"{_NO_INCIDENTS}; {_describe_available(month_of(record.ended) for record in matching)}"
 
 
-def _there(names: Iterable[str]) -> str:
-    found = sorted({*names} - {""})
-    more = f" and {len(found) - _NAMED} more" if len(found) > _NAMED else ""
-    return f"there are records of {', '.join(found[:_NAMED])}{more}" if found else "there are no records"
+def _describe_available(names: Iterable[str]) -> str:
+    unique = sorted({*names} - {""})
+    more = f" and {len(unique) - _MAX_NAMES} more" if len(unique) > _MAX_NAMES else ""
+    return f"there are records of {', '.join(unique[:_MAX_NAMES])}{more}" if unique else "there are no records"
 
 
-def _missing(incomplete: Sequence[str], uncounted: Sequence[str]) -> Iterator[Block]:
+def _build_missing_data(incomplete: Sequence[str], uncounted: Sequence[str]) -> Iterator[Block]:
     lines = [Line(f"Records of {month} are missing, or could not be read") for month in incomplete]
     if uncounted:
         ended = f"{len(uncounted)} that ended in this month {'is' if len(uncounted) == 1 else 'are'} not counted"
-        more = f" and {len(uncounted) - _NAMED} more" if len(uncounted) > _NAMED else ""
-        lines.append(Line(f"{ended}. {_WHEN_COUNTED}", f"{', '.join(uncounted[:_NAMED])}{more}"))
+        more = f" and {len(uncounted) - _MAX_NAMES} more" if len(uncounted) > _MAX_NAMES else ""
+        lines.append(Line(f"{ended}. {_WHEN_COUNTED}", f"{', '.join(uncounted[:_MAX_NAMES])}{more}"))
     if lines:
         yield Items(lines)
 
 
-def _figures(own: Sequence[Record], before: Sequence[Record]) -> Iterator[Figure]:
-    if not own:
+def _build_figures(records: Sequence[Record], previous_month: Sequence[Record]) -> Iterator[Figure]:
+    if not records:
         return
-    yield Figure(str(len(own)), "incidents", f"{len(before)} the month before" if before else "")
-    if times := times_of(own):
-        yield Figure(span(half(times)), "until half of them were over", _tail(times))
-    for currency, total in _sums(own).items():
-        priced = sum(record.currency == currency for record in own)
-        yield Figure(f"{total:,.0f} {currency}", "estimated cost", f"known for {priced} of {len(own)}")
-    prevented = sum(record.outcome == Outcome.PREVENTED for record in own)
+    yield Figure(str(len(records)), "incidents", f"{len(previous_month)} the month before" if previous_month else "")
+    if times := times_of(records):
+        yield Figure(span(half(times)), "median time to recovery", _describe_tail(times))
+    for currency, total in _sum_costs(records).items():
+        priced = sum(record.currency == currency for record in records)
+        yield Figure(f"{total:,.0f} {currency}", "estimated cost", f"known for {priced} of {len(records)}")
+    prevented = sum(record.outcome == Outcome.PREVENTED for record in records)
     if prevented:
         yield Figure(str(prevented), "prevented")
 
 
-def _durations(own: Sequence[Record]) -> Iterator[Block]:
-    times = times_of(own)
+def _build_durations(records: Sequence[Record]) -> Iterator[Block]:
+    times = times_of(records)
     if not times:
         return
-    shown, at_least = [], timedelta(0)
-    for name, limit in _SPANS:
-        shown.append((name, float(sum(at_least < time <= limit or (not at_least and not time) for time in times))))
+    buckets, at_least = [], timedelta(0)
+    for name, limit in _DURATION_BUCKETS:
+        buckets.append((name, float(sum(at_least < time <= limit or (not at_least and not time) for time in times))))
         at_least = limit
-    if still := len(own) - len(times):
-        shown.append(("not known", float(still)))
-    yield Bars("Incidents by the time from the first alert to the last one resolved", shown)
+    if unknown := len(records) - len(times):
+        buckets.append(("unknown", float(unknown)))
+    yield Bars("Incidents by the time from the first alert to the last one resolved", buckets)
     rows = []
-    for name, some in (
-        ("Without people", [r for r in own if _alone(r)]),
-        ("With people", [r for r in own if not _alone(r)]),
+    for name, group in (
+        ("Automatic", [r for r in records if _is_automatic(r)]),
+        ("With manual action", [r for r in records if not _is_automatic(r)]),
     ):
-        if known := times_of(some):
-            rows.append((name, str(len(known)), span(half(known)), span(max(known))))
-    yield Table(("", "Incidents", "Half were over after", "The longest took"), rows, numbers=True)
+        if durations := times_of(group):
+            rows.append((name, str(len(durations)), span(half(durations)), span(max(durations))))
+    yield Table(("", "Incidents", "Median", "Maximum"), rows, numbers=True)
 
 
-def _ends(own: Sequence[Record]) -> Iterator[Block]:
+def _build_outcomes(records: Sequence[Record]) -> Iterator[Block]:
     names = {outcome.value: text.label for outcome, text in OUTCOMES.items()}
-    counted = Counter(names.get(record.outcome, spaced(record.outcome)) for record in own)
-    if counted:
-        yield Bars("Incidents by how they ended", [(name, float(count)) for name, count in counted.most_common()])
+    counts = Counter(names.get(record.outcome, spaced(record.outcome)) for record in records)
+    if counts:
+        yield Bars("Incidents by outcome", [(name, float(count)) for name, count in counts.most_common()])
 
 
-def _reasons(own: Sequence[Record]) -> Iterator[Block]:
-    """Why it was handed over, and with which causes."""
+def _build_manual_reasons(records: Sequence[Record]) -> Iterator[Block]:
+    """Yield a table of the reasons for manual action, with the most common causes of each."""
     causes: dict[str, Counter[str]] = defaultdict(Counter)
-    for record in own:
-        if not _alone(record):
+    for record in records:
+        if not _is_automatic(record):
             causes[record.why][record.cause or "unknown"] += 1
     rows = [
-        (spaced(why) or "unknown", str(found.total()), ", ".join(spaced(cause) for cause, _ in found.most_common(3)))
-        for why, found in sorted(causes.items(), key=lambda pair: -pair[1].total())
+        (
+            spaced(reason) or "unknown",
+            str(counts.total()),
+            ", ".join(spaced(cause) for cause, _ in counts.most_common(3)),
+        )
+        for reason, counts in sorted(causes.items(), key=lambda pair: -pair[1].total())
     ]
     if rows:
-        yield Table(("Why", "Incidents", "Most often with"), rows[:_MOST])
+        yield Table(("Reason", "Incidents", "Top causes"), rows[:_MAX_ROWS])
 
 
-def _noisy(own: Sequence[Record]) -> Iterator[Block]:
-    """Alerts of which most ended with nobody's help."""
-    fired = Counter(name for record in own for name in record.alerts)
+def _build_noisy_alerts(records: Sequence[Record]) -> Iterator[Block]:
+    """Yield the alerts whose Incidents mostly resolved without intervention."""
+    fired = Counter(name for record in records for name in record.alerts)
     healed = Counter(
-        name for record in own if record.outcome == Outcome.SELF_HEALED and _alone(record) for name in record.alerts
+        name
+        for record in records
+        if record.outcome == Outcome.SELF_HEALED and _is_automatic(record)
+        for name in record.alerts
     )
-    noisy = [(name, count) for name, count in healed.most_common(_MOST) if count * 2 > fired[name]]
+    noisy = [(name, count) for name, count in healed.most_common(_MAX_ROWS) if count * 2 > fired[name]]
     if noisy:
-        yield Prose("Let them wait longer, or mend the rule: most of their incidents ended with nobody's help.")
-        yield Table(
-            ("Alert", "Incidents", "Over by themselves"), [(n, str(fired[n]), str(c)) for n, c in noisy], numbers=True
-        )
+        yield Prose("These alerts mostly resolved without intervention. Increase their `for` duration or fix the rule.")
+        yield Table(("Alert", "Incidents", "Self-healed"), [(n, str(fired[n]), str(c)) for n, c in noisy], numbers=True)
 
 
-def _wrong(own: Sequence[Record]) -> Iterator[Block]:
-    wrong = [record for record in own if record.undone or record.outcome == Outcome.ROLLED_BACK]
-    if wrong:
-        rows = [(_named(r), r.runbook, spaced(r.cause), _undone(r)) for r in wrong]
-        yield Table(("Incident", "Runbook", "Against", ""), rows[:_MOST])
+def _build_failed_fixes(records: Sequence[Record]) -> Iterator[Block]:
+    failed = [record for record in records if record.undone or record.outcome == Outcome.ROLLED_BACK]
+    if failed:
+        rows = [(_format_name(r), r.runbook, spaced(r.cause), _describe_undo(r)) for r in failed]
+        yield Table(("Incident", "Runbook", "Cause", "Result"), rows[:_MAX_ROWS])
 
 
-def _undone(record: Record) -> str:
+def _describe_undo(record: Record) -> str:
     if any(trial.taken_back for trial in record.tried):
-        return "taken back by a person"
-    return "taken back" if record.undone else "not taken back"
+        return "undone by a user"
+    return "undone" if record.undone else "not undone"
 
 
-def _cost(own: Sequence[Record]) -> Iterator[Block]:
-    priced = sorted((r for r in own if r.currency), key=lambda r: -float(r.money))
-    minutes = [float(record.minutes) for record in own if record.minutes and not record.minutes_unmeasured]
+def _build_impact(records: Sequence[Record]) -> Iterator[Block]:
+    priced = sorted((r for r in records if r.currency), key=lambda r: -float(r.money))
+    minutes = [float(record.minutes) for record in records if record.minutes and not record.minutes_unmeasured]
     if minutes:
-        yield Prose(f"Users felt incidents for {span(timedelta(minutes=sum(minutes)))} in all.")
-    if unmeasured := sum(bool(record.minutes_unmeasured) for record in own):
-        yield Prose(f"User impact was not measured for {unmeasured} of {len(own)} incidents.")
+        yield Prose(f"Users were affected for {span(timedelta(minutes=sum(minutes)))} in total.")
+    if unmeasured := sum(bool(record.minutes_unmeasured) for record in records):
+        yield Prose(f"User impact was not measured for {unmeasured} of {len(records)} incidents.")
     if priced:
-        rows = [(_named(r), spaced(r.cause), r.minutes, f"{r.money} {r.currency}") for r in priced[:_MOST]]
+        rows = [(_format_name(r), spaced(r.cause), r.minutes, f"{r.money} {r.currency}") for r in priced[:_MAX_ROWS]]
         yield Table(("Incident", "Cause", "Minutes", "Estimated cost"), rows)
-        yield Prose("Worked out by the ServiceProfile of each target; each Incident's own report has the formula.")
+        yield Prose("Costs come from each target's ServiceProfile; the Incident's own report shows the formula.")
 
 
-def _avoided(held: Held) -> Iterator[Block]:
-    if held.found:
+def _build_avoided(comparison: Held) -> Iterator[Block]:
+    if comparison.found:
         yield Prose(
-            f"About {span(held.total)} of incidents: for each fixed one with measured impact, how long people "
-            "usually take on their own, less how long it took."
+            f"About {span(comparison.total)} avoided: the typical manual recovery time minus the actual time, summed "
+            "over fixed incidents with measured impact."
         )
         rows = [
-            (str(len(times)), span(half(times)), span(before.half), span(avoided.time), avoided.between, before.basis)
-            for before, times, avoided in held.found[:_MOST]
+            (
+                str(len(times)),
+                span(half(times)),
+                span(baseline.half),
+                span(avoided.time),
+                avoided.between,
+                baseline.basis,
+            )
+            for baseline, times, avoided in comparison.found[:_MAX_ROWS]
         ]
-        yield Table(("Fixed", "Half took up to", "People usually take", "Avoided", "Between", "From"), rows)
-    if held.unknown:
+        yield Table(("Fixed", "Median", "Manual baseline", "Avoided", "Range", "Source"), rows)
+    if comparison.unknown:
         yield Prose(
-            f"Nothing is claimed for {held.unknown} that {'was' if held.unknown == 1 else 'were'} fixed: that takes "
-            f"{ENOUGH} incidents of the namespace that people mended themselves, or byHand in a ServiceProfile."
+            f"No estimate for {comparison.unknown} fixed incident{'' if comparison.unknown == 1 else 's'}: a "
+            f"baseline needs {ENOUGH} manually fixed incidents in the namespace, or byHand in a ServiceProfile."
         )
 
 
-def _trend(records: Sequence[Record]) -> Table:
+def _build_trend(records: Sequence[Record]) -> Table:
     months: dict[str, list[Record]] = defaultdict(list)
     for record in records:
         months[month_of(record.ended)].append(record)
     rows = []
-    for month, some in sorted(months.items()):
-        times, money = times_of(some), ", ".join(f"{total:,.0f} {name}" for name, total in _sums(some).items())
-        share = f"{sum(map(_alone, some)) / len(some):.0%}"
-        rows.append((month, str(len(some)), share, span(half(times)) if times else "", money))
-    return Table(("Month", "Incidents", "Without people", "Half were over after", "Estimated cost"), rows, numbers=True)
+    for month, group in sorted(months.items()):
+        times, money = times_of(group), ", ".join(f"{total:,.0f} {name}" for name, total in _sum_costs(group).items())
+        ratio = f"{sum(map(_is_automatic, group)) / len(group):.0%}"
+        rows.append((month, str(len(group)), ratio, span(half(times)) if times else "", money))
+    return Table(("Month", "Incidents", "Automatic", "Median recovery", "Estimated cost"), rows, numbers=True)
 
 
-def _next(records: Sequence[Record]) -> Iterator[Block]:
-    """Runbooks whose fixes people agreed with: by approving them, or by doing the same themselves."""
-    found: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
+def _build_auto_candidates(records: Sequence[Record]) -> Iterator[Block]:
+    """Yield the Runbooks whose fixes users consistently approved or applied manually."""
+    by_runbook: dict[tuple[str, str], Counter[str]] = defaultdict(Counter)
     for record in records:
         if record.runbook and record.mode != "Auto":
-            found[record.namespace, record.runbook].update(_judged(record))
+            by_runbook[record.namespace, record.runbook].update(_classify_record(record))
     rows = []
-    for (namespace, runbook), said in sorted(found.items()):
-        right = said["followed"] + said["approved"]
-        if right >= max(_TRIED, 4 * said["ignored"]) and not said["wrong"]:
-            rows.append((namespace, runbook, str(said["approved"]), str(said["followed"]), str(said["ignored"])))
+    for (namespace, runbook), counts in sorted(by_runbook.items()):
+        accepted = counts["followed"] + counts["approved"]
+        if accepted >= max(_MIN_ACCEPTED_FIXES, 4 * counts["ignored"]) and not counts["wrong"]:
+            rows.append((namespace, runbook, str(counts["approved"]), str(counts["followed"]), str(counts["ignored"])))
     if rows:
         yield Prose(
-            "At least four times out of five people agreed with these fixes, and none had to be taken back. "
-            "A RemediationPolicy with mode Auto saves the wait."
+            "Users accepted these fixes at least 80% of the time, and none was undone. A RemediationPolicy with "
+            "mode Auto would apply them without waiting."
         )
-        yield Table(("Namespace", "Runbook", "Approved, and it helped", "Done by people themselves", "Not done"), rows)
+        yield Table(("Namespace", "Runbook", "Approved and verified", "Applied manually", "Not applied"), rows)
 
 
-def _standings(records: Sequence[Record]) -> Iterator[Block]:
-    """Of all months that are on record: one has too few."""
-    for name, found in (("Runbook", of_runbooks(records)), ("Agent", of_agents(records))):
-        if rows := in_words([one for one in found if one.judged][:_MOST]):
+def _build_accuracy(records: Sequence[Record]) -> Iterator[Block]:
+    """Yield accuracy tables over all recorded months, because one month has too few samples."""
+    for name, standings in (("Runbook", of_runbooks(records)), ("Agent", of_agents(records))):
+        if rows := in_words([standing for standing in standings if standing.judged][:_MAX_ROWS]):
             yield Table((name, *HEADS), rows, numbers=True)
 
 
-def _judged(record: Record) -> Iterator[str]:
+def _classify_record(record: Record) -> Iterator[str]:
     if record.undone or record.outcome in (Outcome.REJECTED, Outcome.ROLLED_BACK):
         yield "wrong"
     elif record.outcome == Outcome.REMEDIATED:
         yield "approved"
-    elif record.outcome in _NOT_TOUCHED:
+    elif record.outcome in _NOT_APPLIED:
         yield "followed" if record.followed and record.over is not None else "ignored"
 
 
-def _alone(record: Record) -> bool:
+def _is_automatic(record: Record) -> bool:
     return record.outcome in ALONE and not record.people and not record.human_involved
 
 
-def _tail(times: Sequence[timedelta]) -> str:
-    """The slowest tenth, where there are enough to tell."""
+def _describe_tail(times: Sequence[timedelta]) -> str:
+    """Describe the p90 duration, or the maximum if there are too few samples."""
     if len(times) < 2 * ENOUGH:
         return f"the longest took {span(max(times))}"
     seconds = quantiles([time.total_seconds() for time in times], n=10)[-1]
-    return f"one in ten took more than {span(timedelta(seconds=seconds))}"
+    return f"p90: {span(timedelta(seconds=seconds))}"
 
 
-def _sums(some: Sequence[Record]) -> Mapping[str, float]:
+def _sum_costs(records: Sequence[Record]) -> Mapping[str, float]:
     sums: dict[str, float] = defaultdict(float)
-    for record in some:
+    for record in records:
         if record.currency:
             sums[record.currency] += float(record.money)
     return sums
 
 
-def _named(record: Record) -> str:
+def _format_name(record: Record) -> str:
     return f"{record.namespace}/{record.name}"
 
 
 def last_month(now: datetime) -> str:
-    """The last that is over."""
+    """Return the last complete month."""
     return month_before(month_of(now))

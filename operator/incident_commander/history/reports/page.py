@@ -1,4 +1,4 @@
-"""A report as one HTML file: no script, nothing loaded from elsewhere, light and dark, to be printed as it is. Pure."""
+"""A report as one self-contained HTML file without scripts, with light, dark and print styles. Pure."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from incident_commander.history.reports.drawing import COLOURS, Stroke, drawing
 from incident_commander.history.words.text import safe
 
 _WIDTH, _HEIGHT = 900.0, 230.0
-_LONG = 4000
+_MAX_TEXT_LENGTH = 4000
 _STYLE = """
 :root{color-scheme:light dark;--page:#fff;--text:#1f2328;--quiet:#59636e;--line:#d1d9e0;--soft:#f6f8fa;
 --good:#1a7f37;--bad:#cf222e;--plain:#6e7781;--added:#dafbe1;--removed:#ffebe9}
@@ -64,87 +64,89 @@ table:not(.numbers) td{display:inline-block;border:0;min-width:0;padding:3px 10p
 
 
 def page(document: Document) -> str:
-    """The whole file."""
-    return "".join(_parts(redact(document)))
+    """Render a redacted report as HTML."""
+    return "".join(_render_document(redact(document)))
 
 
-def _text(value: object) -> str:
-    """Text of others: nothing in it is markup, and no character of it turns the page round."""
-    return escape(safe(value, _LONG))
+def _escape(value: object) -> str:
+    """Escape HTML, control characters and bidirectional overrides in untrusted text."""
+    return escape(safe(value, _MAX_TEXT_LENGTH))
 
 
-def _parts(document: Document) -> Iterator[str]:
+def _render_document(document: Document) -> Iterator[str]:
     yield '<!doctype html>\n<html lang="en"><head><meta charset="utf-8">'
     yield '<meta name="viewport" content="width=device-width,initial-scale=1">'
-    # Whatever a flaw of ours let through could load nothing, send nothing and run nothing.
+    # Defence in depth: even if escaping fails, the page cannot load resources or run scripts.
     yield "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">"
-    yield f"<title>{_text(document.title)}: {_text(document.verdict)}</title>"
+    yield f"<title>{_escape(document.title)}: {_escape(document.verdict)}</title>"
     yield f"<style>{_STYLE}</style></head><body><main>\n"
-    yield f'<h1>{_text(document.title)}</h1><p class="verdict {document.tone}">{_text(document.verdict)}</p>\n'
+    yield f'<h1>{_escape(document.title)}</h1><p class="verdict {document.tone}">{_escape(document.verdict)}</p>\n'
     if document.figures:
         yield '<div class="figures">'
         for figure in document.figures:
-            yield f"<div><b>{_text(figure.value)}</b>{_text(figure.meaning)}<small>{_text(figure.basis)}</small></div>"
+            yield (
+                f"<div><b>{_escape(figure.value)}</b>{_escape(figure.meaning)}<small>{_escape(figure.basis)}</small></div>"
+            )
         yield "</div>\n"
     yield "<dl>"
-    yield from (f"<dt>{_text(question)}</dt><dd>{_text(answer)}</dd>" for question, answer in document.summary)
+    yield from (f"<dt>{_escape(question)}</dt><dd>{_escape(answer)}</dd>" for question, answer in document.summary)
     yield "</dl>\n"
     for section in document.sections:
-        yield from _section(section)
-    yield f"<footer>{_text(document.footer)}</footer></main></body></html>\n"
+        yield from _render_section(section)
+    yield f"<footer>{_escape(document.footer)}</footer></main></body></html>\n"
 
 
-def _section(section: Section) -> Iterator[str]:
-    yield f"<section><h2>{_text(section.title)}</h2>\n"
+def _render_section(section: Section) -> Iterator[str]:
+    yield f"<section><h2>{_escape(section.title)}</h2>\n"
     for block in section.blocks:
-        yield from _block(block)
+        yield from _render_block(block)
         yield "\n"
     yield "</section>\n"
 
 
-def _block(block: Block) -> Iterator[str]:
+def _render_block(block: Block) -> Iterator[str]:
     match block:
         case Prose():
-            yield f"<p>{_text(block.text)}</p>"
+            yield f"<p>{_escape(block.text)}</p>"
         case Items():
             yield '<ul class="todo">' if block.to_do else "<ul>"
             for line in block.lines:
-                said = f": <code>{_text(line.said)}</code>" if line.said else ""
-                yield f"<li>{_text(line.text)}{said}</li>"
+                quotation = f": <code>{_escape(line.said)}</code>" if line.said else ""
+                yield f"<li>{_escape(line.text)}{quotation}</li>"
             yield "</ul>"
         case Table():
             yield f'<div class="scroll"><table{" class=numbers" if block.numbers else ""}><thead><tr>'
-            yield "".join(f"<th>{_text(head)}</th>" for head in block.heads) + "</tr></thead><tbody>"
-            yield from ("<tr>" + "".join(f"<td>{_text(cell)}</td>" for cell in row) + "</tr>" for row in block.rows)
+            yield "".join(f"<th>{_escape(head)}</th>" for head in block.heads) + "</tr></thead><tbody>"
+            yield from ("<tr>" + "".join(f"<td>{_escape(cell)}</td>" for cell in row) + "</tr>" for row in block.rows)
             yield "</tbody></table></div>"
         case Diff():
-            yield f"<figure><figcaption>{_text(block.title)}</figcaption><pre>"
+            yield f"<figure><figcaption>{_escape(block.title)}</figcaption><pre>"
             for mark, text in block.lines:
                 kind = {"+": ' class="added"', "-": ' class="removed"'}.get(mark, "")
-                yield f"<span{kind}>{mark or ' '} {_text(text)}</span>"
+                yield f"<span{kind}>{mark or ' '} {_escape(text)}</span>"
             yield "</pre></figure>"
         case Plot():
-            yield from _plot(block)
+            yield from _render_plot(block)
         case Bars():
-            most = max((amount for _, amount in block.bars), default=0) or 1
-            yield f'<figure><figcaption>{_text(block.title)}</figcaption><table class="bars numbers">'
+            largest = max((amount for _, amount in block.bars), default=0) or 1
+            yield f'<figure><figcaption>{_escape(block.title)}</figcaption><table class="bars numbers">'
             for name, amount in block.bars:
-                bar = f'<i style="width:{amount / most * 100:.1f}%"></i>'
-                yield f"<tr><td>{_text(name)}</td><td>{bar}</td><td>{amount:g}</td></tr>"
+                bar = f'<i style="width:{amount / largest * 100:.1f}%"></i>'
+                yield f"<tr><td>{_escape(name)}</td><td>{bar}</td><td>{amount:g}</td></tr>"
             yield "</table></figure>"
 
 
-def _plot(plot: Plot) -> Iterator[str]:
-    yield f'<figure><figcaption>{_text(plot.title)}</figcaption><svg viewBox="0 0 {_WIDTH:g} {_HEIGHT:g}" role="img">'
+def _render_plot(plot: Plot) -> Iterator[str]:
+    yield f'<figure><figcaption>{_escape(plot.title)}</figcaption><svg viewBox="0 0 {_WIDTH:g} {_HEIGHT:g}" role="img">'
     for part in drawing(plot, _WIDTH, _HEIGHT):
         if isinstance(part, Stroke):
             points = " ".join(f"{x:.1f},{y:.1f}" for x, y in part.points)
             colour = f'class="{part.role}"' if part.role else f'stroke="{COLOURS[part.series % len(COLOURS)]}"'
             yield f'<polyline {colour} points="{points}"/>'
         else:
-            place = f'x="{part.x:.1f}" y="{part.y:.1f}" text-anchor="{part.anchor}" class="{part.role}"'
-            yield f"<text {place}>{_text(part.text)}</text>"
+            attributes = f'x="{part.x:.1f}" y="{part.y:.1f}" text-anchor="{part.anchor}" class="{part.role}"'
+            yield f"<text {attributes}>{_escape(part.text)}</text>"
     yield '</svg><div class="key">'
     for number, (name, _) in enumerate(plot.series if len(plot.series) > 1 else ()):
-        yield f'<span><i style="background:{COLOURS[number % len(COLOURS)]}"></i>{_text(name)}</span>'
+        yield f'<span><i style="background:{COLOURS[number % len(COLOURS)]}"></i>{_escape(name)}</span>'
     yield "</div></figure>"

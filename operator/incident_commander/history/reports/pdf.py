@@ -1,4 +1,4 @@
-"""A report as PDF, by ReportLab: the extra ``pdf`` of the package."""
+"""A report as PDF. Requires ReportLab, from the package's ``pdf`` extra."""
 
 from __future__ import annotations
 
@@ -31,19 +31,19 @@ _FONTS = (
     ("arial", "arialbd"),
     ("Vera", "VeraBd"),
 )
-"""Names of files, regular and bold, as systems have them. The last comes with ReportLab, and knows Latin letters."""
+"""Regular and bold font files, in order of preference. The last ships with ReportLab and covers only Latin."""
 _WIDTH, _MARGIN = 595.0, 45.0
-"""Points of A4."""
-_ROOM = _WIDTH - 2 * _MARGIN
-_LONG = 3000
-_SHORT = 18
-"""Characters of a column that is never broken."""
+"""A4 width and margin, in points."""
+_CONTENT_WIDTH = _WIDTH - 2 * _MARGIN
+_MAX_TEXT_LENGTH = 3000
+_MAX_UNWRAPPED_LENGTH = 18
+"""Columns of up to this many characters are never wrapped."""
 _TEXT, _QUIET, _LINE, _SOFT = "#1f2328", "#59636e", "#d1d9e0", "#f6f8fa"
-_MARKED = {"+": "#dafbe1", "-": "#ffebe9", "": _SOFT}
+_DIFF_COLOURS = {"+": "#dafbe1", "-": "#ffebe9", "": _SOFT}
 
 
 def pdf(document: Document) -> bytes:
-    """The whole file. Raises ``ConfigurationError`` where ReportLab is not installed."""
+    """Render a redacted report as PDF. Raises ``ConfigurationError`` if ReportLab is not installed."""
     document = redact(document)
     try:
         from reportlab import platypus
@@ -52,20 +52,20 @@ def pdf(document: Document) -> bytes:
             "a PDF needs ReportLab: install it with `pip install 'incident-commander[pdf]'`, or print the HTML"
         ) from None
     out = io.BytesIO()
-    # Invariant: the same report is the same bytes.
-    written = platypus.SimpleDocTemplate(
+    # ``invariant`` makes the output reproducible.
+    template = platypus.SimpleDocTemplate(
         out,
         pagesize=(_WIDTH, 842.0),
         title=safe(f"{document.title}: {document.verdict}", 200),
         invariant=1,
         **dict.fromkeys(("leftMargin", "rightMargin", "topMargin", "bottomMargin"), _MARGIN),
     )
-    written.build([*_Pages().document(document)])
+    template.build([*_Pages().document(document)])
     return out.getvalue()
 
 
 class _Pages:
-    """Writes blocks as what ReportLab puts onto pages."""
+    """A converter from report blocks to ReportLab flowables."""
 
     def __init__(self) -> None:
         from reportlab import platypus
@@ -74,16 +74,16 @@ class _Pages:
         self._pages = platypus
         for names in _FONTS:
             try:
-                found = [ttfonts.TTFont(f"Report{bold}", f"{name}.ttf") for bold, name in enumerate(names)]
+                fonts = [ttfonts.TTFont(f"Report{bold}", f"{name}.ttf") for bold, name in enumerate(names)]
             except ttfonts.TTFError:
                 continue
-            for font in found:
+            for font in fonts:
                 pdfmetrics.registerFont(font)
-            self._glyphs = found[0].face.charToGlyph
+            self._glyphs = fonts[0].face.charToGlyph
             return
 
     def document(self, document: Document) -> Iterator[Any]:
-        """From the verdict to the footer."""
+        """Yield the flowables of a whole report."""
         tone = TONES[document.tone] if document.tone is not Tone.PLAIN else _TEXT
         yield self._text(document.title, 10, bold=True, colour=_QUIET)
         yield self._text(document.verdict, 19, bold=True, colour=tone, after=10)
@@ -92,28 +92,35 @@ class _Pages:
                 [self._text(f.value, 15, bold=True), self._text(f.meaning, 9), self._text(f.basis, 7.5, colour=_QUIET)]
                 for f in document.figures
             ]
-            share = _ROOM / len(cells)
-            yield self._table([cells], [share] * len(cells), [("BACKGROUND", (0, 0), (-1, -1), _SOFT)])
+            width = _CONTENT_WIDTH / len(cells)
+            yield self._table([cells], [width] * len(cells), [("BACKGROUND", (0, 0), (-1, -1), _SOFT)])
             yield self._pages.Spacer(0, 8)
         rows = [
-            [self._text(asked, 9, bold=True, colour=_QUIET), self._text(said, 9.5)] for asked, said in document.summary
+            [self._text(label, 9, bold=True, colour=_QUIET), self._text(text, 9.5)] for label, text in document.summary
         ]
         if rows:
-            yield self._table(rows, [95, _ROOM - 95])
+            yield self._table(rows, [95, _CONTENT_WIDTH - 95])
         for section in document.sections:
-            yield from self._section(section)
+            yield from self._render_section(section)
         yield self._pages.Spacer(0, 16)
         yield self._text(document.footer, 8, colour=_QUIET)
 
-    def _section(self, section: Section) -> Iterator[Any]:
-        first, *rest = [part for block in section.blocks for part in self._block(block)]
+    def _render_section(self, section: Section) -> Iterator[Any]:
+        first, *rest = [part for block in section.blocks for part in self._render_block(block)]
         head = self._text(section.title, 13, bold=True, before=16, after=6)
-        # A heading never stands alone at the foot of a page; what may be long is not kept together.
+        # Keep a heading with its first block, except for tables, which may span pages.
         yield from [head, first] if isinstance(first, self._pages.Table) else [self._pages.KeepTogether([head, first])]
         yield from rest
 
     def _text(
-        self, text: str, size: float, *, bold: bool = False, colour: str = _TEXT, back: str | None = None, **room: float
+        self,
+        text: str,
+        size: float,
+        *,
+        bold: bool = False,
+        colour: str = _TEXT,
+        back: str | None = None,
+        **spacing: float,
     ) -> Any:
         from reportlab.lib.styles import ParagraphStyle
 
@@ -124,81 +131,89 @@ class _Pages:
             leading=size * 1.3,
             textColor=colour,
             backColor=back,
-            spaceBefore=room.get("before", 0),
-            spaceAfter=room.get("after", 0),
+            spaceBefore=spacing.get("before", 0),
+            spaceAfter=spacing.get("after", 0),
         )
-        known = "".join(char if ord(char) in self._glyphs else ALIKE.get(char, "?") for char in safe(text, _LONG))
-        return self._pages.Paragraph(escape(known), style)
+        printable = "".join(
+            char if ord(char) in self._glyphs else ALIKE.get(char, "?") for char in safe(text, _MAX_TEXT_LENGTH)
+        )
+        return self._pages.Paragraph(escape(printable), style)
 
     def _table(self, rows: Sequence[Sequence[Any]], widths: Sequence[float], style: Sequence[Any] = ()) -> Any:
         plain = [("VALIGN", (0, 0), (-1, -1), "TOP"), ("LEFTPADDING", (0, 0), (-1, -1), 4)]
         return self._pages.Table(rows, colWidths=widths, style=[*plain, *style], hAlign="LEFT")
 
-    def _block(self, block: Block) -> Iterator[Any]:
+    def _render_block(self, block: Block) -> Iterator[Any]:
         match block:
             case Prose():
                 yield self._text(block.text, 9.5, after=5)
             case Items():
                 box = "[ ]" if block.to_do else "-"
                 for line in block.lines:
-                    said = f": {line.said}" if line.said else ""
-                    yield self._text(f"{box} {line.text}{said}", 9.5, after=4)
+                    quotation = f": {line.said}" if line.said else ""
+                    yield self._text(f"{box} {line.text}{quotation}", 9.5, after=4)
             case Table():
                 heads = [self._text(head, 8, bold=True, colour=_QUIET) for head in block.heads]
                 rows = [[self._text(cell, 8) for cell in row] for row in block.rows]
-                yield self._table([heads, *rows], _widths(block), [("LINEBELOW", (0, 0), (-1, -1), 0.5, _LINE)])
+                yield self._table([heads, *rows], _compute_widths(block), [("LINEBELOW", (0, 0), (-1, -1), 0.5, _LINE)])
             case Diff():
                 yield self._text(block.title, 9, bold=True, before=5, after=3)
                 for mark, text in block.lines:
-                    yield self._text(f"{mark} {text}", 8, back=_MARKED[mark])
+                    yield self._text(f"{mark} {text}", 8, back=_DIFF_COLOURS[mark])
             case Plot():
                 yield self._text(block.title, 9, bold=True, before=5)
-                yield _drawn(block)
+                yield _draw_plot(block)
                 if len(block.series) > 1:
                     yield self._text(", ".join(name for name, _ in block.series), 7.5, colour=_QUIET, after=6)
             case Bars():
                 yield self._text(block.title, 9, bold=True, before=5, after=3)
-                most = max((amount for _, amount in block.bars), default=0) or 1
+                largest = max((amount for _, amount in block.bars), default=0) or 1
                 rows = [
-                    [self._text(name, 8), _bar(amount / most * _ROOM * 0.55), self._text(f"{amount:g}", 8)]
+                    [
+                        self._text(name, 8),
+                        _draw_bar(amount / largest * _CONTENT_WIDTH * 0.55),
+                        self._text(f"{amount:g}", 8),
+                    ]
                     for name, amount in block.bars
                 ]
-                yield self._table(rows, [_ROOM * 0.3, _ROOM * 0.6, _ROOM * 0.1])
+                yield self._table(rows, [_CONTENT_WIDTH * 0.3, _CONTENT_WIDTH * 0.6, _CONTENT_WIDTH * 0.1])
 
 
-def _widths(table: Table) -> list[float]:
-    """What is short has all the room that it needs; the rest is shared."""
+def _compute_widths(table: Table) -> list[float]:
+    """Return column widths. Short columns get their full width, and long ones share the rest."""
     longest = [max(map(len, column)) for column in zip(table.heads, *table.rows, strict=True)]
-    needed = [length * 5.6 + 12 if length <= _SHORT else 0.0 for length in longest]
-    long = sum(min(length, _ROOM) ** 0.5 for length in longest if length > _SHORT)
-    left = _ROOM - sum(needed)
+    needed = [length * 5.6 + 12 if length <= _MAX_UNWRAPPED_LENGTH else 0.0 for length in longest]
+    long = sum(min(length, _CONTENT_WIDTH) ** 0.5 for length in longest if length > _MAX_UNWRAPPED_LENGTH)
+    left = _CONTENT_WIDTH - sum(needed)
     if not long:
-        return [width * _ROOM / sum(needed) for width in needed]
-    return [width or min(length, _ROOM) ** 0.5 / long * left for width, length in zip(needed, longest, strict=True)]
+        return [width * _CONTENT_WIDTH / sum(needed) for width in needed]
+    return [
+        width or min(length, _CONTENT_WIDTH) ** 0.5 / long * left for width, length in zip(needed, longest, strict=True)
+    ]
 
 
-def _drawn(plot: Plot) -> Any:
+def _draw_plot(plot: Plot) -> Any:
     from reportlab.graphics.shapes import Drawing, PolyLine, String
     from reportlab.lib.colors import HexColor
 
     height = 150.0
     tones = {tone.value: colour for tone, colour in TONES.items()} | {"grid": _LINE, "axis": _QUIET}
-    drawn = Drawing(_ROOM, height)
-    for part in drawing(plot, _ROOM, height):
+    canvas = Drawing(_CONTENT_WIDTH, height)
+    for part in drawing(plot, _CONTENT_WIDTH, height):
         if isinstance(part, Stroke):
             points = [number for x, y in part.points for number in (x, height - y)]
             colour = tones[part.role] if part.role else COLOURS[part.series % len(COLOURS)]
             dashes = [3, 2] if part.role not in ("", "grid") else None
             width = 0.6 if part.role else 1.2
-            drawn.add(PolyLine(points, strokeColor=HexColor(colour), strokeWidth=width, strokeDashArray=dashes))
+            canvas.add(PolyLine(points, strokeColor=HexColor(colour), strokeWidth=width, strokeDashArray=dashes))
         else:
-            where = {"textAnchor": part.anchor, "fontName": "Report0", "fontSize": 7.5}
-            drawn.add(String(part.x, height - part.y, part.text, fillColor=HexColor(tones[part.role]), **where))
-    return drawn
+            style = {"textAnchor": part.anchor, "fontName": "Report0", "fontSize": 7.5}
+            canvas.add(String(part.x, height - part.y, part.text, fillColor=HexColor(tones[part.role]), **style))
+    return canvas
 
 
-def _bar(length: float) -> Any:
+def _draw_bar(length: float) -> Any:
     from reportlab.graphics.shapes import Drawing, Rect
     from reportlab.lib.colors import HexColor
 
-    return Drawing(_ROOM * 0.58, 9, Rect(0, 0, length, 8, fillColor=HexColor(COLOURS[0]), strokeColor=None))
+    return Drawing(_CONTENT_WIDTH * 0.58, 9, Rect(0, 0, length, 8, fillColor=HexColor(COLOURS[0]), strokeColor=None))

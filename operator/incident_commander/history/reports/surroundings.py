@@ -1,6 +1,6 @@
-"""What a report tells beside the Incident itself, read from where it is: the series that drove it, and changes.
+"""The context of a report: metrics, preceding changes and the current target.
 
-What cannot be read is a gap that the report names; it never keeps a report from being written.
+A source that cannot be read is listed as a gap and never fails the report.
 """
 
 from __future__ import annotations
@@ -22,17 +22,17 @@ from incident_commander.history.words.story import began_at, opened_at
 from incident_commander.ports import ChangeHistory, Cluster, Metrics, Object, Query, Series
 
 CHANGED_BEFORE = timedelta(hours=1)
-_SEEN_BEFORE, _SEEN_AFTER = timedelta(minutes=30), timedelta(minutes=10)
+_PLOT_LEAD, _PLOT_TRAIL = timedelta(minutes=30), timedelta(minutes=10)
 _POINTS = 240
-"""Of each series: as many as a page is wide enough for."""
-_CITED = 4
-_WHOLE = 1024
-"""A citation holds no more of a query: a longer one is cut, and cannot be asked again."""
+"""Samples per series, matched to the width of a plot."""
+_MAX_CITED_QUERIES = 4
+_MAX_QUERY_LENGTH = 1024
+"""Citations truncate queries at this length, and a truncated query cannot be run again."""
 
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """The answer to one query. ``cited``: the diagnosis rests on it."""
+    """The result of one query. ``cited`` is True if the diagnosis uses it as evidence."""
 
     query: Query
     series: Sequence[Series]
@@ -41,7 +41,7 @@ class Measured:
 
 @dataclass(frozen=True, slots=True)
 class Surroundings:
-    """``changes``: before it opened, the newest first. ``target``: as it is now; None where it was not read."""
+    """A report's context: ``changes`` before the Incident, newest first, and the current ``target`` if it was read."""
 
     start: datetime
     end: datetime
@@ -52,9 +52,9 @@ class Surroundings:
 
 
 def span(incident: Incident, now: datetime) -> tuple[datetime, datetime]:
-    """The time that is looked at."""
+    """Return the time range that the report covers."""
     began, end = began_at(incident) or now, incident.status.finished_at or now
-    return began - _SEEN_BEFORE, min(now, max(end, began) + _SEEN_AFTER)
+    return began - _PLOT_LEAD, min(now, max(end, began) + _PLOT_TRAIL)
 
 
 async def surroundings(
@@ -65,43 +65,43 @@ async def surroundings(
     history: ChangeHistory | None = None,
     cluster: Cluster | None = None,
 ) -> Surroundings:
-    """Read all of it."""
+    """Read the metrics, changes and target for a report."""
     start, end = span(incident, now)
     gaps: list[str] = []
     measured: list[Measured] = []
     if metrics is None:
-        gaps.append("series: no Prometheus was asked")
+        gaps.append("metrics: Prometheus was not queried")
     else:
         step = max(15, int((end - start).total_seconds() / _POINTS))
         try:
             for query, cited in worth_plotting(incident):
                 measured.append(Measured(query, await metrics.query_range(query, start, end, step), cited))
         except MetricsUnavailable as error:
-            gaps.append(f"series: {error}")
-        if measured and not any(one.series for one in measured):
-            gaps.append("series: Prometheus has none of that time")
+            gaps.append(f"metrics: {error}")
+        if measured and not any(result.series for result in measured):
+            gaps.append("metrics: Prometheus has no data for this period")
     changes: Sequence[Edited] = ()
     if history is None:
-        gaps.append("changes: no cluster was asked")
+        gaps.append("changes: the cluster was not queried")
     else:
         try:
             changes = await changed_before(history, incident)
-            gaps += [f"changes: {one}" for one in await history.findings(start - CHANGED_BEFORE)]
+            gaps += [f"changes: {finding}" for finding in await history.findings(start - CHANGED_BEFORE)]
         except ClusterError as error:
             gaps.append(f"changes: {error}")
-    return Surroundings(start, end, measured, changes, await _target(cluster, incident), gaps)
+    return Surroundings(start, end, measured, changes, await _read_target(cluster, incident), gaps)
 
 
 def worth_plotting(incident: Incident) -> Iterator[tuple[Query, bool]]:
-    """What the diagnosis cites, then how requests to the target fared, and how many of its pods were not ready."""
+    """Yield the queries to plot and whether each is cited: cited ones first, then errors, latency and readiness."""
     ref = incident.spec.target_ref
     namespace = ref.namespace if ref is not None else None
     known: dict[str, Query] = {}
     if namespace is not None:
         ranges, _ = worth_asking(ref, namespace, None, claims=True, alert_labels=())
         known = {query.promql: query for query in (*ranges.values(), *namespace_queries.around(namespace, ()))}
-    cited = dict.fromkeys(one.ref for one in _metrics(incident) if len(one.ref) < _WHOLE)
-    yield from ((known.get(ref) or queries.expression("", ref), True) for ref in list(cited)[:_CITED])
+    cited = dict.fromkeys(citation.ref for citation in _metrics(incident) if len(citation.ref) < _MAX_QUERY_LENGTH)
+    yield from ((known.get(ref) or queries.expression("", ref), True) for ref in list(cited)[:_MAX_CITED_QUERIES])
     if ref is None or namespace is None:
         return
     for query in (namespace_queries.request_errors(namespace), namespace_queries.request_latency(namespace)):
@@ -113,24 +113,24 @@ def worth_plotting(incident: Incident) -> Iterator[tuple[Query, bool]]:
 
 def _metrics(incident: Incident) -> Iterator[Citation]:
     status = incident.status
-    facts = [one for hypothesis in status.hypotheses[:1] for one in hypothesis.evidence]
-    facts += status.forecast.evidence if status.forecast is not None else []
-    yield from (one for one in facts if one.kind is CitationKind.METRIC)
+    citations = [citation for hypothesis in status.hypotheses[:1] for citation in hypothesis.evidence]
+    citations += status.forecast.evidence if status.forecast is not None else []
+    yield from (citation for citation in citations if citation.kind is CitationKind.METRIC)
 
 
 async def changed_before(history: ChangeHistory, incident: Incident) -> list[Edited]:
-    """What is remembered of the hour before the first alert, of the target first. Raises ``ClusterError``."""
+    """Return journaled edits from the hour before the first alert, the target's first. Raises ``ClusterError``."""
     began, opened = began_at(incident), opened_at(incident)
     if began is None or opened is None:
         return []
     ref = incident.spec.target_ref
     since = began - CHANGED_BEFORE
-    found = await history.since(ref.namespace if ref is not None else incident.metadata.namespace, since)
-    before = [edit for edit in edits(found, since) if edit.version.at <= opened]
+    versions = await history.since(ref.namespace if ref is not None else incident.metadata.namespace, since)
+    before = [edit for edit in edits(versions, since) if edit.version.at <= opened]
     return sorted(select_visible_edits(before, incident), key=lambda edit: edit.ref != str(ref))
 
 
-async def _target(cluster: Cluster | None, incident: Incident) -> Object | None:
+async def _read_target(cluster: Cluster | None, incident: Incident) -> Object | None:
     ref: TargetRef | None = incident.spec.target_ref
     kind = kind_of(ref.api_version, ref.kind) if ref is not None else None
     if cluster is None or ref is None or kind is None:
@@ -138,4 +138,4 @@ async def _target(cluster: Cluster | None, incident: Incident) -> Object | None:
     try:
         return await cluster.get(kind, ref.namespace, ref.name)
     except ClusterError:
-        return None  # it may be gone, or not for this reader's eyes: what it would teach is left out
+        return None  # Deleted or forbidden: the report omits the action items for the target.

@@ -1,4 +1,4 @@
-"""What a report says first: how an Incident ended, for who reads nothing else. Pure."""
+"""The headline result of an Incident, and the facts that it derives from. Pure."""
 
 from __future__ import annotations
 
@@ -19,38 +19,41 @@ from incident_commander.api.plan import Verb
 from incident_commander.api.reasons import Reason
 from incident_commander.history.words.story import began_at
 
-_TAKEN_BACK: dict[CheckResult | None, tuple[str, Tone]] = {
-    CheckResult.PASS: ("Fixed, and measured to be well again; later {} took the fix back", Tone.PLAIN),
-    CheckResult.FAIL: ("The fix did not help, and {} took it back; the rest is for people", Tone.BAD),
-    CheckResult.INCONCLUSIVE: ("Changed, but whether it helped could not be measured; {} took it back", Tone.BAD),
-    None: ("Changed, and taken back by {} before it was measured", Tone.BAD),
+_USER_UNDO_VERDICTS: dict[CheckResult | None, tuple[str, Tone]] = {
+    CheckResult.PASS: ("Fixed and verified; {} later undid the fix", Tone.PLAIN),
+    CheckResult.FAIL: ("The fix failed verification and {} undid it; manual action is required", Tone.BAD),
+    CheckResult.INCONCLUSIVE: ("The fix could not be verified; {} undid it", Tone.BAD),
+    None: ("The fix was undone by {} before verification finished", Tone.BAD),
 }
-"""By what was measured before a person had it taken back."""
+"""Headlines for an undo requested by a user, by the preceding verification result."""
 _NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
-_PROVEN = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
+_VERIFIED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
 
 
 def verdict(incident: Incident) -> tuple[str, Tone]:
-    """How it ended."""
+    """Return the Incident's headline and its tone."""
     outcome = incident.status.outcome
     if outcome is None:
-        waits = incident.status.phase is Phase.AWAITING_APPROVAL
-        return f"Not over yet{': a plan waits for approval' if waits else ''}", Tone.PLAIN
+        is_waiting = incident.status.phase is Phase.AWAITING_APPROVAL
+        return f"Ongoing{': a plan awaits approval' if is_waiting else ''}", Tone.PLAIN
     if has_shared_fix(incident):
         return "Recovered after another Incident's fix", Tone.GOOD
     if outcome is Outcome.ESCALATED and standing(incident) is not None:
-        return "Contained, not solved: the rest is for people", Tone.BAD
+        return "Mitigated, but manual action is still required", Tone.BAD
     if outcome is Outcome.ROLLED_BACK and (undo := taken_back(incident)) is not None:
-        said, tone = _TAKEN_BACK[measured(incident, incident.status.execution.attempts[-1])]
-        return said.format(undo.requester), tone
+        template, tone = _USER_UNDO_VERDICTS[measured(incident, incident.status.execution.attempts[-1])]
+        return template.format(undo.requester), tone
     changed = has_changes(incident)
     if outcome is Outcome.INCONCLUSIVE and not changed:
         deleted = any(condition.reason == Reason.TARGET_DELETED for condition in incident.status.conditions)
-        return f"Not touched: {'the target was deleted' if deleted else 'recovery could not be verified'}", Tone.PLAIN
+        return (
+            f"Nothing was changed: {'the target was deleted' if deleted else 'recovery could not be verified'}",
+            Tone.PLAIN,
+        )
     if outcome is Outcome.SELF_HEALED and changed:
         return "Recovered after a fix that was not verified", Tone.PLAIN
     if outcome is Outcome.SELF_HEALED and involves_human(incident):
-        return "Healthy; the operator wrote nothing", Tone.GOOD
+        return "Healthy; the operator changed nothing", Tone.GOOD
     return OUTCOMES[outcome].describe(changed=changed), OUTCOMES[outcome].tone
 
 
@@ -68,13 +71,13 @@ def is_manual(incident: Incident) -> bool:
 
 def involves_human(incident: Incident) -> bool:
     """Return True if a user opened, claimed or decided about the Incident, or was asked to act on it."""
-    asked = any(
+    needed_user = any(
         entry.phase in (Phase.ESCALATED, Phase.AWAITING_APPROVAL)
         or entry.outcome is Outcome.RECOMMENDED
         or entry.reason == Reason.CLAIMED
         for entry in incident.status.timeline
     )
-    return asked or is_manual(incident) or bool(people(incident))
+    return needed_user or is_manual(incident) or bool(people(incident))
 
 
 def has_shared_fix(incident: Incident) -> bool:
@@ -83,20 +86,20 @@ def has_shared_fix(incident: Incident) -> bool:
 
 
 def taken_back(incident: Incident) -> UndoRequest | None:
-    """What a person asked for, where the last attempt was undone at their wish."""
+    """Return the user's undo request if it caused the last attempt to be undone."""
     attempts = incident.status.execution.attempts
     undone = bool(attempts) and attempts[-1].outcome is StepOutcome.UNDONE
     return incident.spec.undo if undone and incident.undo_asked(attempts[-1]) else None
 
 
 def measured(incident: Incident, attempt: Attempt) -> CheckResult | None:
-    """What was measured of the attempt while it stood."""
-    found = incident.status.verification
-    return found.result if found is not None and found.attempt_id == attempt.id else None
+    """Return the attempt's verification result, if it has one."""
+    verification = incident.status.verification
+    return verification.result if verification is not None and verification.attempt_id == attempt.id else None
 
 
 def first_end(incident: Incident) -> datetime | None:
-    """When it ended, or, where a person took back later what had been done, when it did so before that."""
+    """Return when the Incident finished, ignoring a later undo by a user."""
     status = incident.status
     if taken_back(incident) is None:
         return status.finished_at
@@ -104,7 +107,7 @@ def first_end(incident: Incident) -> datetime | None:
 
 
 def standing(incident: Incident) -> Attempt | None:
-    """The last attempt, where what it wrote still stands."""
+    """Return the last attempt if its changes are still applied."""
     attempts = incident.status.execution.attempts
     return attempts[-1] if attempts and attempts[-1].outcome is StepOutcome.APPLIED else None
 
@@ -136,25 +139,25 @@ def get_verified_end(incident: Incident) -> datetime | None:
     status, problem = incident.status, incident.status.problem
     if problem is not None and problem.recovered_at is not None and taken_back(incident) is None:
         return problem.healthy_since
-    if status.outcome in _PROVEN:
+    if status.outcome in _VERIFIED_OUTCOMES:
         return status.finished_at
-    was_over = next((entry.at for entry in status.timeline if entry.outcome in _PROVEN), None)
-    return was_over if taken_back(incident) is not None else None
+    verified_at = next((entry.at for entry in status.timeline if entry.outcome in _VERIFIED_OUTCOMES), None)
+    return verified_at if taken_back(incident) is not None else None
 
 
 def lasted(incident: Incident) -> timedelta | None:
-    """From its first alert until it was over; None where that is not known."""
+    """Return the time from the first alert to the end of the outage, or None if unknown."""
     began, over = began_at(incident), over_at(incident)
     return over - began if began is not None and over is not None and over >= began else None
 
 
 def left_to_people(incident: Incident) -> bool:
-    """Whether people were called to it. A recommendation calls nobody."""
+    """Return True if the outcome requires manual action. A recommendation does not."""
     return incident.status.outcome is not None and verdict(incident)[1] is Tone.BAD
 
 
 def people(incident: Incident) -> list[str]:
-    """Who decided about it, or worked on it, by name."""
+    """Return the users who approved, rejected, undid or claimed the Incident."""
     spec, approval = incident.spec, incident.status.approval
     names = (
         approval.decided_by if approval is not None else "",

@@ -1,1 +1,1 @@
-"""How an Incident is told: the same words on a terminal, in a message and in a report. Pure."""
+"""Text formatting shared by the CLI, notifications and reports. Pure."""

@@ -1,4 +1,4 @@
-"""Where a cited fact was read, in words."""
+"""Formatting of evidence sources."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from incident_commander.ports.recording import UNNAMED
 
 
 def where(citation: Citation) -> str:
-    """Such as ``log of Pod/shop/web-1/web, line 4711``."""
+    """Describe a citation's source, for example ``log of Pod/shop/web-1/web, line 4711``."""
     match citation.kind:
         case CitationKind.LOG:
             of = f" of {citation.ref}" if UNNAMED not in citation.ref else ""
@@ -15,7 +15,7 @@ def where(citation: Citation) -> str:
         case CitationKind.EVENT:
             return f"event {citation.path} about {citation.ref}"
         case CitationKind.METRIC:
-            # A recorded series is named with its labels: whose it is. A query may be as long as a page.
+            # Show a recorded series with its labels, but a query by name, because it can be very long.
             labelled = bool(citation.path) and citation.ref.startswith(f"{citation.path}{{")
             return f"metric {citation.ref if labelled else citation.path or citation.ref}"
         case CitationKind.ALERT:

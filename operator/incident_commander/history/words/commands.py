@@ -1,6 +1,7 @@
-"""What a person types to do by hand what a plan would do. Pure.
+"""The kubectl commands that apply a plan manually. Pure.
 
-What kubectl has no word for is a JSON Patch that tests first what the plan was made for: it fails where that changed.
+A step without a dedicated kubectl subcommand becomes a JSON Patch with ``test`` operations, which fails if the object
+has changed.
 """
 
 from __future__ import annotations
@@ -14,73 +15,73 @@ from incident_commander.actions.withholding import has_withheld_values, withhold
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.plan import ActionName, Op, Plan, Step, Verb
 
-_ROLLED_OUT = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
-"""Kinds that ``kubectl rollout`` and ``kubectl set`` know."""
-_OF_NODES = {
+_ROLLOUT_KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
+"""Kinds that ``kubectl rollout`` and ``kubectl set`` support."""
+_NODE_COMMANDS = {
     ActionName.CORDON_NODE: "cordon {}",
     ActionName.UNCORDON_NODE: "uncordon {}",
     ActionName.DRAIN_NODE: "drain {} --ignore-daemonsets",
 }
 _AMOUNT = re.compile(r"/resources/(limits|requests)/(\w+)$")
 _LONGEST = 400
-"""Characters that a person still looks through before they press Enter."""
+"""A longer command is too long to review before running it."""
 
 
 def commands(plan: Plan) -> list[str]:
-    """One for each step that writes, in order; empty where one of them has none: half a plan is no plan."""
+    """Return one command per writing step, in order. Return none if any step lacks one, to avoid a partial fix."""
     drained = any(step.action is ActionName.DRAIN_NODE for step in plan.steps)
-    found = []
+    command_lines = []
     for step in plan.steps:
         if step.verb is Verb.NONE or (drained and step.verb is Verb.EVICT):
             continue
-        command = _command(step)
+        command = _build_command(step)
         if not command or len(command) > _LONGEST:
             return []
-        found.append(command)
-    return found
+        command_lines.append(command)
+    return command_lines
 
 
 def in_a_sentence(plan: Plan) -> str:
-    """Each in backticks, with "then" between them; empty where there are none."""
+    """Join the plan's commands, in backticks, with "then"; return an empty string if it has none."""
     return ", then ".join(f"`{command}`" for command in commands(plan))
 
 
-def _command(step: Step) -> str:
-    on, known = _named(step.target), step.target.kind in _ROLLED_OUT
-    if step.action in _OF_NODES:
-        return f"kubectl {_OF_NODES[step.action].format(shlex.quote(step.target.name))}"
-    if step.action is ActionName.ROLLBACK_ROLLOUT and known and "toRevision" in step.parameters:
-        return f"kubectl rollout undo {on} --to-revision={shlex.quote(step.parameters['toRevision'])}"
-    if step.action is ActionName.RESTART_ROLLOUT and known:
-        return f"kubectl rollout restart {on}"
-    if step.action is ActionName.SET_RESOURCES and known and (amounts := _amounts(step)):
-        return f"kubectl set resources {on}{amounts}"
+def _build_command(step: Step) -> str:
+    resource, supports_rollout = _format_resource(step.target), step.target.kind in _ROLLOUT_KINDS
+    if step.action in _NODE_COMMANDS:
+        return f"kubectl {_NODE_COMMANDS[step.action].format(shlex.quote(step.target.name))}"
+    if step.action is ActionName.ROLLBACK_ROLLOUT and supports_rollout and "toRevision" in step.parameters:
+        return f"kubectl rollout undo {resource} --to-revision={shlex.quote(step.parameters['toRevision'])}"
+    if step.action is ActionName.RESTART_ROLLOUT and supports_rollout:
+        return f"kubectl rollout restart {resource}"
+    if step.action is ActionName.SET_RESOURCES and supports_rollout and (amounts := _build_resource_flags(step)):
+        return f"kubectl set resources {resource}{amounts}"
     if step.verb is Verb.DELETE:
-        return f"kubectl delete {on}"
+        return f"kubectl delete {resource}"
     if step.verb is not Verb.PATCH:
-        return ""  # kubectl evicts the pods of whole nodes only, and makes no Job of another one
+        return ""  # kubectl cannot evict a single pod or copy a Job.
     if has_withheld_values(withhold_values(step)):
         return ""  # The patch would have to spell out configuration values.
     subresource = f" --subresource={step.subresource}" if step.subresource else ""
-    patch = json.dumps([*_patch(step)], separators=(",", ":"), ensure_ascii=False)
-    return f"kubectl patch {on}{subresource} --type=json -p {shlex.quote(patch)}"
+    patch = json.dumps([*_build_patch(step)], separators=(",", ":"), ensure_ascii=False)
+    return f"kubectl patch {resource}{subresource} --type=json -p {shlex.quote(patch)}"
 
 
-def _amounts(step: Step) -> str:
-    """`` -c web --limits=memory=512Mi``; what is not named stays as it is. Empty where it writes more than amounts."""
-    places = [_AMOUNT.search(operation.path) for operation in step.operations]
+def _build_resource_flags(step: Step) -> str:
+    """Return flags such as `` -c web --limits=memory=512Mi``, or an empty string if the step changes other fields."""
+    matches = [_AMOUNT.search(operation.path) for operation in step.operations]
     names = [json.loads(field.value) for field in step.pre_image if field.path.endswith("/name") and field.value]
-    if not all(places) or len(names) != 1:
+    if not all(matches) or len(names) != 1:
         return ""
-    said = f" -c {shlex.quote(names[0])}"
+    flags = f" -c {shlex.quote(names[0])}"
     for field in ("limits", "requests"):
-        written = zip(places, step.operations, strict=True)
-        amounts = [f"{at[2]}={json.loads(one.value or '')}" for at, one in written if at is not None and at[1] == field]
-        said += f" --{field}={shlex.quote(','.join(amounts))}" if amounts else ""
-    return said
+        pairs = zip(matches, step.operations, strict=True)
+        amounts = [f"{at[2]}={json.loads(op.value or '')}" for at, op in pairs if at is not None and at[1] == field]
+        flags += f" --{field}={shlex.quote(','.join(amounts))}" if amounts else ""
+    return flags
 
 
-def _patch(step: Step) -> Iterator[dict[str, object]]:
+def _build_patch(step: Step) -> Iterator[dict[str, object]]:
     for field in step.pre_image:
         if field.value is not None:
             yield {"op": "test", "path": field.path, "value": json.loads(field.value)}
@@ -89,8 +90,8 @@ def _patch(step: Step) -> Iterator[dict[str, object]]:
         yield {"op": operation.op.value, "path": operation.path, **value}
 
 
-def _named(ref: TargetRef) -> str:
-    """``deployment/web -n shop``; with its group where others may have such a kind, too."""
+def _format_resource(ref: TargetRef) -> str:
+    """Format a reference as ``deployment/web -n shop``, adding the API group for custom resources."""
     group = ref.api_version.rpartition("/")[0]
     kind = ref.kind.lower() if "." not in group or group.endswith(".k8s.io") else f"{ref.kind.lower()}.{group}"
     return shlex.quote(f"{kind}/{ref.name}") + (f" -n {shlex.quote(ref.namespace)}" if ref.namespace else "")

@@ -1,4 +1,4 @@
-"""What differs between the fields of an object before and after, entry by entry: lists by name, not by position."""
+"""Field-level diffs. List entries are matched by key, not by position."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from incident_commander.api.plan import FieldValue, Op, Operation
 from incident_commander.evidence.redaction.settings import mask_field, split_path
 
 _NAME = "/name"
-"""A plan records it of each entry of a list that its paths lead through."""
+"""A plan's pre-image records the name of each list entry that its paths pass through."""
 _KEYS = ("name", "mountPath", "containerPort", "port", "ip", "key")
-"""What tells the entries of a list apart: the merge keys of the API's lists, and what serves where there is none."""
+"""Keys that identify list entries: Kubernetes merge keys, and fallbacks for lists without one."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,36 +28,39 @@ class Change:
 
 
 def changes(operations: Sequence[Operation], pre_image: Sequence[FieldValue]) -> list[Change]:
-    """The fields that the operations would change, smallest differing parts first to last.
+    """Return the leaf fields that the operations change, in order.
 
-    A field without a pre-image is shown as absent before. Secrets are hidden: who decides may share what is shown.
+    A field without a pre-image is shown as previously absent. Secrets are masked, because diffs get shared.
     """
     before = {field.path: field.value for field in pre_image}
     names = {path.removesuffix(_NAME): parsed(value) for path, value in before.items() if path.endswith(_NAME)}
-    found: list[Change] = []
+    diff: list[Change] = []
     for operation in operations:
         new = None if operation.op is Op.REMOVE else operation.value
-        found += _differences(_dotted(operation.path, names), parsed(before.get(operation.path)), parsed(new))
-    return [Change(one.path, _shown(one.path, one.before), _shown(one.path, one.after)) for one in found]
+        diff += _diff_values(_to_dotted_path(operation.path, names), parsed(before.get(operation.path)), parsed(new))
+    return [
+        Change(change.path, _mask_value(change.path, change.before), _mask_value(change.path, change.after))
+        for change in diff
+    ]
 
 
-def _shown(path: str, value: str | None) -> str | None:
+def _mask_value(path: str, value: str | None) -> str | None:
     """Mask JSON text. A value that is hidden completely becomes a bare marker."""
     if value is None:
         return None
     masked = mask_field(split_path(path), withheld.display(parsed(value)))
-    return masked if isinstance(masked, str) and re.fullmatch(r"\[REDACTED:[a-z-]+\]", masked) else _written(masked)
+    return masked if isinstance(masked, str) and re.fullmatch(r"\[REDACTED:[a-z-]+\]", masked) else _to_json(masked)
 
 
 class _Absent:
-    """No field."""
+    """A sentinel for a missing field."""
 
 
 _Json = Any
 
 
 def parsed(text: str | None) -> _Json:
-    """A recorded value; text that is no JSON stands for itself."""
+    """Parse a recorded JSON value. Text that is not JSON is returned unchanged."""
     if text is None:
         return _Absent()
     try:
@@ -66,48 +69,50 @@ def parsed(text: str | None) -> _Json:
         return text
 
 
-def _differences(path: str, old: _Json, new: _Json) -> Iterator[Change]:
+def _diff_values(path: str, old: _Json, new: _Json) -> Iterator[Change]:
     if all(isinstance(side, dict) and not withheld.is_reference(side) for side in (old, new)):
         for key in sorted({*old, *new}):
-            yield from _differences(_joined(path, key), old.get(key, _Absent()), new.get(key, _Absent()))
-    elif (sides := _by_name(old, new)) is not None:
+            yield from _diff_values(_join_path(path, key), old.get(key, _Absent()), new.get(key, _Absent()))
+    elif (sides := _index_lists(old, new)) is not None:
         before, after = sides
         for name in dict.fromkeys([*before, *after]):
-            yield from _differences(f"{path}[{name}]", before.get(name, _Absent()), after.get(name, _Absent()))
-        stayed, now = ([n for n in side if n in before and n in after] for side in sides)
-        if stayed != now:
-            yield Change(f"{path} (order)", json.dumps(stayed), json.dumps(now))
-    elif _written(old) != _written(new):
-        yield Change(path, _written(old), _written(new))
+            yield from _diff_values(f"{path}[{name}]", before.get(name, _Absent()), after.get(name, _Absent()))
+        old_order, new_order = ([n for n in side if n in before and n in after] for side in sides)
+        if old_order != new_order:
+            yield Change(f"{path} (order)", json.dumps(old_order), json.dumps(new_order))
+    elif _to_json(old) != _to_json(new):
+        yield Change(path, _to_json(old), _to_json(new))
 
 
-def _by_name(old: _Json, new: _Json) -> tuple[dict[str, _Json], dict[str, _Json]] | None:
-    """Both lists by what tells their entries apart; no list is an empty one, beside one that has entries."""
+def _index_lists(old: _Json, new: _Json) -> tuple[dict[str, _Json], dict[str, _Json]] | None:
+    """Index both lists by a key that identifies their entries, or return None. A missing list is treated as empty."""
     lists = [[] if isinstance(side, _Absent) else side for side in (old, new)]
     if not any(lists) or not all(isinstance(side, list) for side in lists):
         return None
     for key in _KEYS:
         keyed = [{str(e[key]): e for e in side if isinstance(e, dict) and e.get(key)} for side in lists]
-        if all(len(found) == len(side) for found, side in zip(keyed, lists, strict=True)):
+        if all(len(index) == len(side) for index, side in zip(keyed, lists, strict=True)):
             return keyed[0], keyed[1]
     return None
 
 
-def _written(value: _Json) -> str | None:
+def _to_json(value: _Json) -> str | None:
     return None if isinstance(value, _Absent) else json.dumps(value, ensure_ascii=False, sort_keys=True)
 
 
-def _dotted(pointer: str, names: Mapping[str, _Json]) -> str:
-    """As a person would write it; an entry of a list by its name, where that is known."""
+def _to_dotted_path(pointer: str, names: Mapping[str, _Json]) -> str:
+    """Convert a JSON Pointer to a dotted path, using the names of list entries where known."""
     path, at = "", ""
     for part in pointer.split("/")[1:]:
         at += f"/{part}"
         name = names.get(at)
-        path = f"{path}[{name}]" if isinstance(name, str) else _joined(path, part.replace("~1", "/").replace("~0", "~"))
+        path = (
+            f"{path}[{name}]" if isinstance(name, str) else _join_path(path, part.replace("~1", "/").replace("~0", "~"))
+        )
     return path
 
 
-def _joined(path: str, key: str) -> str:
+def _join_path(path: str, key: str) -> str:
     if key.isdigit() or key == "-":
         return f"{path}[{key}]"
     if any(char in key for char in './[]"'):

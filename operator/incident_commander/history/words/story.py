@@ -1,4 +1,4 @@
-"""The story of an Incident in the order in which it happened."""
+"""An Incident's timeline merged with its alerts' transitions."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ from incident_commander.api.names import LABEL_RESTORED
 
 _ACTOR = "alertmanager"
 FIRED, RESOLVED = "AlertFiring", "AlertResolved"
-_TOLD_APART_BY = ("pod", "container", "node", "instance", "job_name", "service")
-"""Labels that tell alerts of one name apart, the most telling first."""
+_DISTINGUISHING_LABELS = ("pod", "container", "node", "instance", "job_name", "service")
+"""Labels that distinguish alerts with the same name, most specific first."""
 
 
 def story(incident: Incident) -> list[TimelineEntry]:
-    """What was recorded and what each alert did, by time. What happened at the same time stays as recorded."""
-    entries = [*incident.status.timeline, *_of_alerts(incident)]
+    """Return timeline entries and alert transitions by time. Simultaneous entries keep their recorded order."""
+    entries = [*incident.status.timeline, *_iter_alert_entries(incident)]
     return sorted(entries, key=lambda entry: entry.at)
 
 
 def opened_at(incident: Incident) -> datetime | None:
-    """When it was created: ``startedAt`` comes later, where it first waited for the Incident that is its cause.
+    """Return when the Incident was created; ``startedAt`` is later if it waited for a root Incident.
 
-    One that was restored was created when that was done: its story began with its first entry.
+    For a restored Incident, whose creation time is that of the restore, use the first timeline entry.
     """
     status, created = incident.status, incident.metadata.creation_timestamp
     if LABEL_RESTORED in incident.metadata.labels:
@@ -33,23 +33,23 @@ def opened_at(incident: Incident) -> datetime | None:
 
 
 def began_at(incident: Incident) -> datetime | None:
-    """When its first alert began to fire, or else when it was created."""
+    """Return when the first alert started firing, or else when the Incident was created."""
     opened = opened_at(incident)
     return min([*([opened] if opened is not None else []), *(a.starts_at for a in incident.spec.alerts)], default=None)
 
 
-def _of_alerts(incident: Incident) -> Iterator[TimelineEntry]:
+def _iter_alert_entries(incident: Incident) -> Iterator[TimelineEntry]:
     alerts = incident.spec.alerts
     for alert in alerts:
         others = [other for other in alerts if other.name == alert.name and other is not alert]
-        what = _named(alert, others)
-        yield TimelineEntry(at=alert.starts_at, actor=_ACTOR, reason=FIRED, message=what)
+        label = _format_alert(alert, others)
+        yield TimelineEntry(at=alert.starts_at, actor=_ACTOR, reason=FIRED, message=label)
         if alert.status is AlertStatus.RESOLVED and alert.ends_at is not None:
-            lasted = f"{what}, which fired since {format_time(alert.starts_at)}"
-            yield TimelineEntry(at=alert.ends_at, actor=_ACTOR, reason=RESOLVED, message=lasted[:1024])
+            message = f"{label}, which fired since {format_time(alert.starts_at)}"
+            yield TimelineEntry(at=alert.ends_at, actor=_ACTOR, reason=RESOLVED, message=message[:1024])
 
 
-def _named(alert: Alert, others: list[Alert]) -> str:
+def _format_alert(alert: Alert, others: list[Alert]) -> str:
     name = alert.name or alert.fingerprint
-    told = [f"{label} {alert.labels[label]}" for label in _TOLD_APART_BY if label in alert.labels]
-    return (f"{name} ({told[0]})" if others and told else name)[:900]
+    labels = [f"{label} {alert.labels[label]}" for label in _DISTINGUISHING_LABELS if label in alert.labels]
+    return (f"{name} ({labels[0]})" if others and labels else name)[:900]

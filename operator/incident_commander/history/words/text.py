@@ -1,8 +1,8 @@
-"""The one door through which text of others reaches people.
+"""Sanitising of untrusted text, and formatting of times and counts.
 
-Alert labels, log lines, image names and votes are written by whoever can write to the cluster. Escape
-sequences in them could clear the screen, forge a verdict or set the clipboard; bidirectional overrides can
-make a diff read as its opposite.
+Any client with write access to the cluster controls alert labels, log lines, image names and votes. Escape sequences in
+them could clear the screen, forge a verdict or set the clipboard, and bidirectional overrides can reverse the meaning
+of a diff.
 """
 
 from __future__ import annotations
@@ -12,31 +12,31 @@ import unicodedata
 from datetime import UTC, datetime, timedelta
 
 ALIKE = {"→": ">", "…": "...", "·": "-", "✓": "+", "✗": "x"}
-"""What is most like a character that a terminal or a font lacks."""
-_HOSTILE = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})
+"""ASCII substitutes for characters that a terminal or font may lack."""
+_UNSAFE_CATEGORIES = frozenset({"Cc", "Cf", "Cs", "Co", "Cn", "Zl", "Zp"})
 """Controls, format characters (bidirectional, zero width), surrogates, private and unassigned, line separators."""
 
 
 def safe(value: object, limit: int = 2000) -> str:
-    """One line of printable text: everything else is shown as its Python escape.
+    """Return one line of printable text, showing other characters as Python escapes.
 
-    Longer text is cut at ``limit`` characters and ends in ``…``.
+    Text longer than ``limit`` is truncated and ends in ``…``.
     """
     text = str(value)
     cut = text[:limit]
-    shown = "".join(_escaped(char) for char in cut)
+    shown = "".join(_escape_char(char) for char in cut)
     return shown if len(text) <= limit else f"{shown}…"
 
 
 def safe_lines(value: object, limit: int = 8000) -> list[str]:
-    """The same for text that may have several lines."""
+    """Split text into lines and sanitise each with ``safe``."""
     return [safe(line, limit) for line in str(value)[:limit].split("\n")]
 
 
 def folded(text: str, width: int) -> list[str]:
-    """Lines of at most ``width`` characters. A command in backticks and a path stay whole, to be pasted."""
+    """Wrap text at ``width``. Paths and commands in backticks are never split, so that they can be pasted."""
     lines = [""]
-    for word in _WHOLE.findall(text):
+    for word in _UNBREAKABLE.findall(text):
         line = f"{lines[-1]} {word}" if lines[-1] else word
         if lines[-1] and len(line) > width:
             lines.append(word)
@@ -45,26 +45,26 @@ def folded(text: str, width: int) -> list[str]:
     return lines
 
 
-_WHOLE = re.compile(r"(?:`[^`]*`|[^ ])+")
+_UNBREAKABLE = re.compile(r"(?:`[^`]*`|[^ ])+")
 
 
 def clock(value: datetime) -> str:
-    """Time of day in UTC, to the second."""
+    """Format a UTC time of day, to the second."""
     return value.strftime("%H:%M:%SZ")
 
 
 def when(value: datetime, day: datetime) -> str:
-    """Time of day in UTC; with the date when it is not that of ``day``."""
+    """Format a UTC time of day, adding the date if it differs from that of ``day``."""
     return clock(value) if value.astimezone(UTC).date() == day.astimezone(UTC).date() else moment(value)
 
 
 def moment(value: datetime) -> str:
-    """Date and time in UTC, to the second."""
+    """Format a UTC date and time, to the second."""
     return value.strftime("%Y-%m-%d %H:%M:%SZ")
 
 
 def duration(value: timedelta) -> str:
-    """``45s``, ``4m12s``, ``3h05m``, ``2d4h``; as kubectl writes ages. Less than a second is ``0s``."""
+    """Format a duration like a kubectl age: ``0s``, ``45s``, ``4m12s``, ``3h05m``, ``2d4h``."""
     seconds = max(int(value.total_seconds()), 0)
     minutes, hours, days = seconds // 60, seconds // 3600, seconds // 86400
     if seconds < 60:
@@ -77,29 +77,29 @@ def duration(value: timedelta) -> str:
 
 
 def span(value: timedelta) -> str:
-    """``45 s``, ``4 min 12 s``, ``3 h 5 min``, ``2 days 4 h``: the same in words, for who reads no abbreviations."""
+    """Format a duration for prose: ``45 s``, ``4 min 12 s``, ``3 h 5 min``, ``2 days 4 h``."""
     seconds = max(round(value.total_seconds()), 0)
     days, hours, minutes, rest = seconds // 86400, seconds // 3600 % 24, seconds // 60 % 60, seconds % 60
     parts = ((days, "day" if days == 1 else "days"), (hours, "h"), (minutes, "min"), (rest, "s"))
-    first = next((place for place, (amount, _) in enumerate(parts) if amount), len(parts) - 1)
+    first = next((index for index, (amount, _) in enumerate(parts) if amount), len(parts) - 1)
     return " ".join(
         f"{amount} {unit}" for amount, unit in parts[first : first + 2] if amount or first == len(parts) - 1
     )
 
 
 def counted(count: int, one: str, many: str = "") -> str:
-    """``1 entry``, ``2 entries``."""
+    """Format a count with its noun: ``1 entry``, ``2 entries``."""
     return f"{count} {one if count == 1 else many or f'{one}s'}"
 
 
 def spaced(name: str) -> str:
-    """A CamelCase name as words: ``Quorum reached``."""
+    """Convert a CamelCase name to a phrase, such as ``Quorum reached``."""
     words = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", " ", name)
-    return words[:1] + re.sub(r"\b[A-Z](?=[a-z])", lambda found: found[0].lower(), words[1:])
+    return words[:1] + re.sub(r"\b[A-Z](?=[a-z])", lambda match: match[0].lower(), words[1:])
 
 
-def _escaped(char: str) -> str:
-    if unicodedata.category(char) not in _HOSTILE:
+def _escape_char(char: str) -> str:
+    if unicodedata.category(char) not in _UNSAFE_CATEGORIES:
         return char
     code = ord(char)
     if char in "\n\t\r":

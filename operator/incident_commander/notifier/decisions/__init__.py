@@ -1,1 +1,1 @@
-"""Carries out what a person decides in a chat, as that person: the API server judges it as it does any other."""
+"""Decisions made with chat buttons. They are written by impersonating the user, so RBAC and admission apply."""

@@ -1,4 +1,4 @@
-"""From a press to a write in the name of who pressed. RBAC and admission decide whether that person may."""
+"""Handling of chat button presses. RBAC and admission authorise each one as the user who pressed."""
 
 from __future__ import annotations
 
@@ -33,9 +33,9 @@ _log = structlog.get_logger("incident_commander.decisions")
 
 
 class Decisions:
-    """``cluster`` is the notifier's own, ``as_user`` the same with the identity of a person, for this one write.
+    """The handler of button presses. ``cluster`` is the notifier's client; ``as_user`` returns an impersonating one.
 
-    ``people`` reads the table anew for each press: who is taken out of it decides nothing any more.
+    ``people`` reloads the user mapping for each press, so removing a user takes effect immediately.
     """
 
     def __init__(
@@ -51,18 +51,25 @@ class Decisions:
         self._clock = clock
 
     async def answer(self, press: Press) -> str:
-        """See to a press, and say what came of it. The same press may come again."""
-        about = {"incident": f"{press.namespace}/{press.name}", "decision": press.decision, "person": press.person}
+        """Handle a button press and return the reply. Repeated presses are safe."""
+        log_fields = {"incident": f"{press.namespace}/{press.name}", "decision": press.decision, "person": press.person}
         try:
-            told = await self._decide(press)
+            reply = await self._decide(press)
         except ConfigurationError as error:
-            _log.error("Nobody can decide in a chat: the table of people cannot be used", problem=str(error), **about)
-            return "The table of people cannot be used, so nothing was decided. Please tell an administrator."
+            _log.error(
+                "Chat decisions are unavailable: notifications.people is invalid", problem=str(error), **log_fields
+            )
+            return (
+                "Not recorded: notifications.people cannot be used. Ask an administrator to check the coordinator's "
+                "log."
+            )
         except ClusterError as error:
-            _log.warning("A decision could not be recorded", problem=str(error), **about)
-            return "The cluster did not answer, so it is not known whether this was recorded. Please press again."
-        _log.info("A button was pressed", answer=told, **about)
-        return told
+            _log.warning("A decision could not be recorded", problem=str(error), **log_fields)
+            return (
+                "The request to the API server failed, so the decision may not have been recorded. Please press again."
+            )
+        _log.info("A button was pressed", answer=reply, **log_fields)
+        return reply
 
     async def _decide(self, press: Press) -> str:
         user = self._people().get((press.chat, press.person))
@@ -74,23 +81,26 @@ class Decisions:
         except (NotFound, ValidationError):
             incident = None
         if incident is None or press.uid not in ("", incident.metadata.uid):
-            return _explain_missing(press) if user is not None else _UNKNOWN.format(press.person)
+            return _explain_missing(press) if user is not None else _UNKNOWN_USER_REPLY.format(press.person)
         if user is None:
-            await self._tell_of(incident, press, f"{press.person} is in no table of people")
-            return _UNKNOWN.format(press.person)
+            await self._post_refusal_event(incident, press, f"{press.person} is not listed in notifications.people")
+            return _UNKNOWN_USER_REPLY.format(press.person)
         try:
             return await self._submit(incident, press, user)
         except NotFound:
             return _explain_missing(press)
         except Conflict:
-            return "The Incident keeps changing just now, so nothing was recorded. Please press again."
+            return "Not recorded: the Incident keeps changing. Please press again."
         except (Forbidden, Invalid) as refused:
-            await self._tell_of(incident, press, f"{user} may not: {refused}")
-            if _OUR_OWN_FAULT in str(refused):
-                return f"The operator may not act in the name of {user} yet. Please tell an administrator."
+            await self._post_refusal_event(incident, press, f"{user} was denied: {refused}")
+            if _IMPERSONATION_DENIED in str(refused):
+                return (
+                    f"Not recorded: the operator lacks permission to impersonate {user}. Ask an administrator to "
+                    "grant it."
+                )
             return (
-                f"Sorry, {user} may not do this in namespace {press.namespace}. It takes the ClusterRole "
-                "incident-approver there, bound to that very name."
+                f"Not recorded: {user} lacks permission in namespace {press.namespace}. Bind the ClusterRole "
+                "incident-approver there to this user name, not to a group."
             )
 
     async def _submit(self, incident: Incident, press: Press, user: str) -> str:
@@ -107,8 +117,8 @@ class Decisions:
             return describe_refusal(refusal, incident)
         return change.message
 
-    async def _tell_of(self, incident: Incident, press: Press, why: str) -> None:
-        """An Event says who tried, once for each person, button and plan."""
+    async def _post_refusal_event(self, incident: Incident, press: Press, why: str) -> None:
+        """Post an Event about a refused press, once per user, button and plan."""
         message = f"{press.called} ({press.person}) pressed {press.decision} in {press.chat}: {why}"
         key = f"{press.chat}/{press.person}/{press.decision}/{press.plan_digest}"
         body = event(incident, Reason.DECISION_REFUSED, message, key=key, now=self._clock.now(), warning=True)
@@ -124,17 +134,17 @@ class Decisions:
 
 def _explain_missing(press: Press) -> str:
     if not press.uid:
-        return "There is no such Incident any more."
+        return "This Incident no longer exists."
     origin = f" (from {press.cluster})" if press.cluster else ""
     return (
-        f"Nothing was decided: this Incident{origin} was deleted, or the press reached another cluster that shares "
+        f"Not recorded: this Incident{origin} was deleted, or the press reached another cluster that shares "
         "this Slack app. Press again or use `kubectl incident`. Each cluster needs its own app."
     )
 
 
-_OUR_OWN_FAULT = "cannot impersonate"
-"""As the API server refuses who has no right to act in another's name, before it looks at anything else."""
-_UNKNOWN = (
-    "Sorry, nothing here says who you are to the cluster, so you cannot decide. An administrator can add {} to "
+_IMPERSONATION_DENIED = "cannot impersonate"
+"""Text of the API server's error when the operator lacks the impersonate permission."""
+_UNKNOWN_USER_REPLY = (
+    "Not recorded: your chat account is not mapped to a Kubernetes user. An administrator can add {} to "
     "notifications.people."
 )

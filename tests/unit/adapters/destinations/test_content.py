@@ -44,7 +44,7 @@ def test_a_plan_that_the_message_repeats_is_told_once() -> None:
 
 
 def test_until_when_to_decide_is_said_where_nothing_else_is_wanted() -> None:
-    assert content(NOTICE).wanted == "Decide until 12:15 UTC; after that nothing is done."
+    assert content(NOTICE).wanted == "Approve or reject by 12:15 UTC, or the plan expires."
     assert content(replace(NOTICE, wanted="Look at it.")).wanted == "Look at it."
 
 
@@ -75,12 +75,12 @@ def test_links_lead_to_the_web_only() -> None:
     ("phase", "outcome", "title", "stage"),
     [
         ("Resolved", "Remediated", "Fixed", Stage.OVER),
-        ("Closed", "SelfHealed", "Well again", Stage.OVER),
-        ("Closed", "RolledBack", "Undone", Stage.TAKEN),
+        ("Closed", "SelfHealed", "Recovered", Stage.OVER),
+        ("Closed", "RolledBack", "Fix undone", Stage.TAKEN),
         ("Closed", "Rejected", "Plan rejected", Stage.TAKEN),
-        ("Escalated", "RolledBack", "Needs people", Stage.CALL),
-        ("Closed", "Inconclusive", "Closed", Stage.OVER),
-        ("Escalated", "Inconclusive", "Needs people", Stage.CALL),
+        ("Escalated", "RolledBack", "Action required", Stage.CALL),
+        ("Closed", "Inconclusive", "Closed unverified", Stage.OVER),
+        ("Escalated", "Inconclusive", "Action required", Stage.CALL),
         ("Closed", "Recommended", "Recommended", Stage.CALL),
     ],
 )

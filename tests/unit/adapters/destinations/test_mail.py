@@ -55,10 +55,10 @@ async def test_a_certificate_that_nobody_vouches_for_ends_it(server: MailServer,
 @pytest.mark.parametrize(
     ("changed", "said"),
     [
-        ({"encryption": "none"}, "with encryption only"),
+        ({"encryption": "none"}, "requires encryption"),
         ({"encryption": "ssl"}, "one of starttls, tls, none"),
         ({"port": "smtp"}, "port is 'smtp'"),
-        ({"to": "ada"}, "to: 'ada' is no list"),
+        ({"to": "ada"}, "to: 'ada' is not a list"),
         ({"from": "Ada <ada@example.com>\nBcc: x@example.com"}, "from: "),
         ({"caFile": "/nowhere"}, "caFile: /nowhere"),
     ],

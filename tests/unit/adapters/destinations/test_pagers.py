@@ -30,7 +30,7 @@ async def test_pagerduty_has_an_alert_for_the_incident_and_a_change_for_each_wri
             await tell(to, [event])
             became.append(product.alerts[NOTICE.uid])
     assert became == ["trigger", "acknowledge", "acknowledge", "trigger", "resolve"]
-    assert product.changes == ["Being fixed: ImageNotFound, Deployment/web in shop"]
+    assert product.changes == ["Applying fix: ImageNotFound, Deployment/web in shop"]
 
 
 @pytest.mark.parametrize(("made", "driver"), [(Opsgenie, opsgenie.DRIVER), (Jira, jira.DRIVER)])

@@ -44,7 +44,7 @@ async def test_the_message_is_edited_and_its_thread_tells_the_story(slack: Slack
     assert title(first) == "\N{LARGE GREEN CIRCLE} Fixed: ImageNotFound, Deployment/web in shop"
     assert [(one.text.partition(":")[0], one.reply_broadcast) for one in story] == [
         ("Approval needed", False),
-        ("Needs people", True),  # an edit wakes nobody
+        ("Action required", True),  # an edit wakes nobody
         ("Fixed", False),
     ]
     assert {one.thread_ts for one in story} == {thread.partition(":")[2]}

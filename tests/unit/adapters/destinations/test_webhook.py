@@ -101,7 +101,7 @@ class TestSending:
     @pytest.mark.parametrize("status", [408, 429, 500, 503])
     async def test_a_receiver_that_is_busy_or_broken_may_be_asked_again(self, status: int) -> None:
         async with serving(Receiver(status)) as receiver:
-            with pytest.raises(NotDelivered, match=f"127.0.0.1 answered {status}: no_service") as problem:
+            with pytest.raises(NotDelivered, match=f"127.0.0.1 returned HTTP {status}: no_service") as problem:
                 await send(url=receiver.url)
         assert not problem.value.final
 
@@ -135,7 +135,7 @@ class TestSending:
     async def test_a_receiver_that_never_answers_is_not_waited_for(self, monkeypatch: pytest.MonkeyPatch) -> None:
         monkeypatch.setattr(http, "TIMEOUT_SECONDS", 0.05)
         async with serving(Receiver(silent=True)) as receiver:
-            with pytest.raises(NotDelivered, match="did not answer"):
+            with pytest.raises(NotDelivered, match="did not respond"):
                 await send(url=receiver.url)
 
     async def test_an_address_that_was_rotated_is_used_for_the_next_message(self, tmp_path: Path) -> None:
@@ -159,7 +159,7 @@ class TestSlack:
             "```kubectl incident show web-down -n shop\nkubectl incident approve web-down -n shop\n"
             "kubectl incident reject web-down -n shop```"
         )
-        assert "Decide until 2026-01-05T12:15:00" in text
+        assert "Approve or reject by 2026-01-05T12:15:00" in text
 
     def test_text_of_others_mentions_nobody_and_links_nowhere(self) -> None:
         text = slack_body(replace(NOTICE, message="<!channel> <https://evil.example|see> ```rm & go"))["text"]
@@ -170,7 +170,7 @@ class TestSlack:
     def test_a_digest_names_its_incidents_and_has_no_commands(self) -> None:
         digest = replace(NOTICE, event="Digest", namespace="", name="", target="2 Incidents", evidence=("a/b", "c/d"))
         text = slack_body(digest)["text"]
-        assert text.startswith("*Many at once* · Critical · 2 Incidents\nwaiting for a person to approve\na/b\nc/d\n")
+        assert text.startswith("*Digest* · Critical · 2 Incidents\nwaiting for a person to approve\na/b\nc/d\n")
         assert "```" not in text
 
     def test_is_bounded(self) -> None:

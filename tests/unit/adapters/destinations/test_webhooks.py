@@ -14,7 +14,7 @@ from tests.unit.adapters.destinations.test_destinations import KEY, NOTICE
 
 
 def test_an_office_connector_is_refused_since_it_is_no_more(tmp_path: Path) -> None:
-    with pytest.raises(ConfigurationError, match="make a workflow"):
+    with pytest.raises(ConfigurationError, match="create a workflow"):
         teams.DRIVER.check({"urlFile": file(tmp_path, "https://acme.webhook.office.com/webhookb2/abc")})
 
 
@@ -36,5 +36,5 @@ async def test_a_fifo_topic_can_keep_the_order_and_drop_what_it_has(tmp_path: Pa
 
 @pytest.mark.parametrize("topic", ["incidents", "arn:aws:sqs:eu-central-1:123456789012:incidents"])
 def test_what_is_no_topic_is_refused(topic: str) -> None:
-    with pytest.raises(ConfigurationError, match="no ARN of an SNS topic"):
+    with pytest.raises(ConfigurationError, match="not the ARN of an SNS topic"):
         sns.DRIVER.check({"topic": topic})

@@ -62,7 +62,7 @@ def told_of(policies: list[dict[str, Any]], names: Sequence[str] = ("chat",)) ->
 def test_policies_that_tell_nobody_are_named() -> None:
     everybody = {"notify": [{"destination": "chat"}]}
     assert told_of([]) == told_of([everybody]) == ""
-    assert "no destination is called chat" in told_of([everybody], ())
+    assert "unknown destination chat" in told_of([everybody], ())
     ended = {"match": {"namespaces": ["shop"]}, "notify": [{"destination": "chat", "events": ["Opened"]}]}
     assert told_of([ended]) == "nobody is told within an hour of what is Critical in shop"
     night = [{"from": "22:00", "to": "07:00", "severities": []}]

@@ -151,7 +151,7 @@ def test_two_that_changed_places_are_found(data: st.DataObject, found: list[Stor
 @pytest.mark.parametrize("text", ["", "{", "[]", "{}", '{"id": "u/1"}', '{"id": "u/x", "number": 1}', "[" * 100_000])
 def test_what_is_no_event_is_told_by_its_place(text: str) -> None:
     (one,) = findings([KeptEvent("line 7", text)])
-    assert (one.incident, one.what[:24]) == ("line 7", "it is no audit event: it")
+    assert (one.incident, one.what[:24]) == ("line 7", "not a valid audit event:")
 
 
 def test_a_number_that_no_event_can_have_costs_no_memory() -> None:
@@ -176,4 +176,4 @@ def test_what_a_sink_never_got_is_no_fraud() -> None:
         story.tell()
     (one,) = findings(map(kept, story.deliver().taken))
     assert not one.tampered
-    assert "entries 2 to 18" in one.what or "never came" in one.what
+    assert "entries 2 to 18" in one.what or "never delivered" in one.what

@@ -48,7 +48,7 @@ async def test_the_oldest_goes_first_and_what_an_object_was_before_last(monkeypa
     busy = await memory.versions(CONFIG_MAP, "shop", "busy")
     assert 2 < len(busy) < 100
     assert busy[0].content["data"]["size"] == "200"
-    assert any("may not remember changes before 2026-01-31T1" in finding for finding in await memory.findings(NOON))
+    assert any("may be incomplete before 2026-01-31T1" in finding for finding in await memory.findings(NOON))
 
 
 async def test_one_journal_alone_confirms_nothing():
@@ -58,7 +58,7 @@ async def test_one_journal_alone_confirms_nothing():
     memory = Memory(world.cluster(), world.clock.now, HERE)
     assert await memory.versions(CONFIG_MAP, "shop", "a") == []
     assert [v.confirmed for v in await memory.since(None, NOON)] == [False, False]
-    assert any("verification: keeps no journal" in finding for finding in await memory.findings(NOON))
+    assert any("verification: no change journal" in finding for finding in await memory.findings(NOON))
 
 
 def test_a_liar_is_believed_neither_about_a_content_nor_about_the_order():

@@ -23,7 +23,7 @@ def test_incidents_of_the_same_cause_come_first() -> None:
     found = usual([*images, *others], "shop", "ImageNotFound", TOLD)
     assert found is not None
     assert found.half == timedelta(minutes=30)
-    assert "5 incidents of Image not found in shop that people mended themselves since 2026-09" in found.basis
+    assert "5 incidents of Image not found in shop fixed manually since 2026-09" in found.basis
     wider = usual([*images, *others], "shop", "OutOfMemory", TOLD)
     assert wider is not None
     assert wider.half == timedelta(minutes=50), "too few of that cause, so all of the namespace"

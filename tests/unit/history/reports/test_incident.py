@@ -113,8 +113,8 @@ def test_what_is_supposed_to_be_the_cause_is_told_once() -> None:
 
 def test_a_plan_that_waits_for_a_person_says_until_when_and_how_to_decide() -> None:
     waits = told(incident(approval=ApprovalState(required=True, expires_at=NOW + timedelta(minutes=15))))
-    assert waits.verdict == "Not over yet: a plan waits for approval"
-    said = dict(waits.summary)["Waits for"]
+    assert waits.verdict == "Ongoing: a plan awaits approval"
+    said = dict(waits.summary)["Awaiting approval"]
     assert f"{NOW + timedelta(minutes=15):%H:%M:%S}Z" in said
     assert "kubectl incident approve web-crash -n shop" in said
     assert "kubectl incident approve web-crash -n shop" in markdown(waits)
@@ -128,43 +128,47 @@ def test_only_who_claimed_an_incident_took_it_over() -> None:
     def people(of: Incident) -> list[str]:
         return [f"{one.value} {one.meaning} {one.basis}".strip() for one in told(of).figures[1:]]
 
-    assert people(nobody) == ["Nobody claimed it"]
+    assert people(nobody) == ["0 responders claimed it"]
     assert people(approved) == ["1 person decided ann"]
-    assert people(approved.model_copy(update={"spec": claim})) == ["1 person took it over bob", "1 person decided ann"]
-    assert told(approved).verdict == "Left to people"
+    assert people(approved.model_copy(update={"spec": claim})) == ["1 person claimed it bob", "1 person decided ann"]
+    assert told(approved).verdict == "Escalated for manual action"
 
 
 def test_what_could_not_be_read_once_is_nobodys_task() -> None:
     once, always = "log of a/b: node n1 does not hand out its logs: EOF", "logs: Forbidden: user x may not get this"
     shown = markdown(told(ended(Outcome.ESCALATED, Phase.ESCALATED, gaps=[once, always])))
     assert shown.count(once) == 1
-    assert f"- [ ] Let the operator read what it could not, or the next diagnosis lacks it, too: `{always}`" in shown
+    assert f"- [ ] Give the operator access to this data, or the next diagnosis will also lack it: `{always}`" in shown
 
 
 def test_after_a_rollback_the_task_names_the_cause_and_the_object() -> None:
     shown = markdown(told(ended(Outcome.REMEDIATED, Phase.RESOLVED, execution=applied())))
-    assert "- [ ] Mend the cause before Deployment/web is released again: the newest revision exits" in shown
+    assert "- [ ] Fix the cause before Deployment/web is released again: the newest revision exits" in shown
 
 
 def test_a_recommendation_is_held_against_nobody_and_has_its_command() -> None:
     back = PLAN.steps[0].model_copy(update={"parameters": {"toRevision": "3"}})
     only = told(ended(Outcome.RECOMMENDED, plan=plan(steps=[back]), approval=None))
     assert [figure.meaning for figure in only.figures] == ["until a fix was recommended"]
-    assert "To carry it out: `kubectl rollout undo deployment/web -n shop --to-revision=3`" in markdown(only)
+    assert "To apply it: `kubectl rollout undo deployment/web -n shop --to-revision=3`" in markdown(only)
 
 
 def test_what_was_undone_is_not_told_as_done() -> None:
     undone = ended(Outcome.ROLLED_BACK, Phase.ESCALATED, execution=applied(StepOutcome.UNDONE))
-    assert "Done, and taken back" in dict(told(undone).summary)
-    assert "Done" not in dict(told(undone).summary)
+    assert "Applied, then undone" in dict(told(undone).summary)
+    assert "Applied" not in dict(told(undone).summary)
 
 
 @pytest.mark.parametrize(
     ("found", "said", "to_do"),
     [
-        (CheckResult.PASS, "Fixed, and measured to be well again; later ann took the fix back", "what had helped"),
-        (CheckResult.FAIL, "The fix did not help, and ann took it back; the rest is for people", "did not help"),
-        (None, "Changed, and taken back by ann before it was measured", "what was done"),
+        (CheckResult.PASS, "Fixed and verified; ann later undid the fix", "the verified fix"),
+        (
+            CheckResult.FAIL,
+            "The fix failed verification and ann undid it; manual action is required",
+            "did not resolve",
+        ),
+        (None, "The fix was undone by ann before verification finished", "the applied fix"),
     ],
 )
 def test_what_a_person_took_back_is_told_with_their_reason_and_with_what_was_measured(
@@ -177,14 +181,14 @@ def test_what_a_person_took_back_is_told_with_their_reason_and_with_what_was_mea
     undone = undone.model_copy(update={"spec": undone.spec.model_copy(update={"undo": undo})})
     report = told(undone)
     assert report.verdict == said
-    assert dict(report.summary)["Taken back"] == "By ann: we want the new release"
+    assert dict(report.summary)["Undone"] == "By ann: we want the new release"
     assert to_do in markdown(report)
-    assert ("did not help" in markdown(report)) is (found is CheckResult.FAIL)
+    assert ("did not resolve" in markdown(report)) is (found is CheckResult.FAIL)
 
 
 def test_an_alert_that_still_fires_has_no_end() -> None:
     still = told(ended(Outcome.ESCALATED, Phase.ESCALATED))
-    assert "the alert still fired" in [figure.basis for figure in still.figures]
+    assert "the alert was still firing" in [figure.basis for figure in still.figures]
     healed = ended(Outcome.ESCALATED, Phase.ESCALATED)
     over = healed.spec.alerts[0].model_copy(
         update={"status": AlertStatus.RESOLVED, "ends_at": NOW + timedelta(seconds=200)}
@@ -195,9 +199,9 @@ def test_an_alert_that_still_fires_has_no_end() -> None:
 
 def test_a_rollback_asks_to_mend_what_would_come_back() -> None:
     found = told(ended(Outcome.REMEDIATED, Phase.RESOLVED, execution=applied()))
-    (tasks,) = (s.blocks[0] for s in found.sections if s.title == "So that it does not come back")
+    (tasks,) = (s.blocks[0] for s in found.sections if s.title == "Action items")
     assert isinstance(tasks, Items)
-    assert any("or it comes back" in line.text and "2 → 1" in line.said for line in tasks.lines)
+    assert any("source manifests" in line.text and "2 → 1" in line.said for line in tasks.lines)
 
 
 def test_a_plot_shows_what_moved_with_the_moments_that_matter() -> None:
@@ -205,7 +209,7 @@ def test_a_plot_shows_what_moved_with_the_moments_that_matter() -> None:
     still = Series({"pod": "b"}, [(at, 1.0) for at, _ in moves.points])
     fix = TimelineEntry(at=NOW + timedelta(seconds=9), actor="executor", reason=Reason.APPLIED.value)
     of = ended(Outcome.REMEDIATED, Phase.RESOLVED, execution=applied(), timeline=[fix])
-    (section,) = (s for s in told(of, Measured(Query("a", "a"), [moves, still])).sections if "looked" in s.title)
+    (section,) = (s for s in told(of, Measured(Query("a", "a"), [moves, still])).sections if "Symptoms" in s.title)
     (plot,) = section.blocks
     assert isinstance(plot, Plot)
     assert [series for _, series in plot.series] == [moves]
@@ -222,6 +226,6 @@ def test_what_was_avoided_stands_beside_the_cost_with_its_formula() -> None:
     of = fixed.model_copy(update={"status": fixed.status.model_copy(update={"impact": impact})})
     shown = markdown(incident_report(of, Surroundings(START, END), END))
     assert "54 min" in shown
-    assert "1 h that people usually take on their own, less the 6 min that this one took" in shown
+    assert "1 h typical manual recovery time, minus 6 min for this Incident" in shown
     assert "our pager, 2025" in shown
     assert "Avoided" not in markdown(incident_report(fixed, Surroundings(START, END), END)), "nothing is known"

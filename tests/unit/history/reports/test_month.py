@@ -32,14 +32,14 @@ def text(*records: Record) -> str:
 
 def test_only_the_month_counts_and_those_before_are_its_trend() -> None:
     found = told(record(Outcome.REMEDIATED), record(Outcome.ESCALATED, month=10))
-    assert found.verdict == "1 of 1 incidents were over without people"
+    assert found.verdict == "1 of 1 incidents resolved without manual action"
     assert found.figures[0].basis == "1 the month before"
 
 
 @pytest.mark.parametrize(
     ("asked", "said"),
     [
-        (("2027-05", None, None), "This month is yet to come; there are records of 2026-10, 2026-11"),
+        (("2027-05", None, None), "This month is in the future; there are records of 2026-10, 2026-11"),
         (("2026-11", None, "nosuch"), "No incident of team nosuch is on record; there are records of checkout"),
         (("2026-11", "shpo", None), "No incident of namespace shpo is on record; there are records of shop"),
         (("2026-09", "shop", "checkout"), "No incidents ended in this month; there are records of 2026-11"),
@@ -55,7 +55,7 @@ def test_who_approved_was_needed() -> None:
     assert told(record(Outcome.REMEDIATED, people=1)).verdict.startswith("0 of 1")
 
 
-@pytest.mark.parametrize(("by_hand", "said"), [(4, "Nothing is claimed for 1 that was fixed"), (5, "About 50 min")])
+@pytest.mark.parametrize(("by_hand", "said"), [(4, "No estimate for 1 fixed incident:"), (5, "About 50 min")])
 def test_what_was_avoided_is_held_against_enough_that_people_mended(by_hand: int, said: str) -> None:
     before = [record(Outcome.RECOMMENDED, 60, month=9) for _ in range(by_hand)]
     assert said in text(record(Outcome.REMEDIATED, 10, changed=NOW), *before)
@@ -66,7 +66,7 @@ def observed(*followed: bool) -> list[Record]:
 
 
 def test_auto_is_put_forward_where_people_did_what_was_recommended() -> None:
-    title = "What to let it do by itself next"
+    title = "Candidates for automation"
     assert title in text(*observed(True, True, True))
     assert title not in text(*observed(True, True))
     assert title not in text(*observed(True, True, True, False))
@@ -79,14 +79,14 @@ def test_auto_is_put_forward_where_people_did_what_was_recommended() -> None:
 def test_what_a_person_took_back_is_named_so() -> None:
     undone = {"runbook": "roll-back", "undone": True}
     by_ann = record(Outcome.ROLLED_BACK, tried=[Trial(action="RollbackRollout", taken_back=True)], **undone)
-    assert "| taken back by a person |" in text(by_ann)
-    assert "| taken back |" in text(record(Outcome.ROLLED_BACK, tried=[Trial(action="RollbackRollout")], **undone))
+    assert "| undone by a user |" in text(by_ann)
+    assert "| undone |" in text(record(Outcome.ROLLED_BACK, tried=[Trial(action="RollbackRollout")], **undone))
 
 
 def test_an_alert_is_noisy_where_most_of_its_incidents_ended_by_themselves() -> None:
     healed, mended = (record(o, alerts=["Slow"]) for o in (Outcome.SELF_HEALED, Outcome.REMEDIATED))
-    assert "called for nothing" in text(healed, healed, mended)
-    assert "called for nothing" not in text(healed, mended)
+    assert "Noisy alerts" in text(healed, healed, mended)
+    assert "Noisy alerts" not in text(healed, mended)
 
 
 def test_a_month_without_incidents_is_told_as_such() -> None:

@@ -24,7 +24,7 @@ CRASH = Pattern(
 
 def test_the_most_alike_is_named_and_not_the_newest() -> None:
     [(_, said), (_, link)] = seen_before([Similar(CACHE, 0.9, ()), Similar(CRASH, 0.5, ())])
-    assert said == "2 times, the most alike 2026-11-01: Cache of the web shop was broken"
+    assert said == "2 times, the most similar 2026-11-01: Cache of the web shop was broken"
     assert link == "https://wiki.example/cache"
 
 

@@ -52,13 +52,13 @@ async def test_it_is_the_person_who_writes_and_once_only() -> None:
     assert desk.events() == []
 
 
-@pytest.mark.parametrize(("people", "said"), [(PEOPLE, "you are ann@example.com"), ({}, "can add T1/U1")])
+@pytest.mark.parametrize(("people", "said"), [(PEOPLE, "user is ann@example.com"), ({}, "can add T1/U1")])
 async def test_a_button_of_a_test_decides_nothing_and_says_who_pressed(
     people: Mapping[tuple[str, str], str], said: str
 ) -> None:
     desk = Desk(people)
     told = await desk.decisions.answer(replace(CLAIM, plan_digest=DIGEST))
-    assert told.startswith("This was a test: your press has arrived, and nothing was decided.")
+    assert told.startswith("This was a test: the button works, and nothing was recorded.")
     assert said in told
     assert (desk.claim, desk.writers(), desk.events()) == (None, [], [])
 
@@ -68,14 +68,14 @@ async def test_who_is_in_no_table_is_told_and_named_in_one_event() -> None:
     for _ in range(2):
         assert "An administrator can add T1/U1 to notifications.people" in await desk.decisions.answer(CLAIM)
     assert desk.claim is None
-    assert desk.events() == ["ann (T1/U1) pressed Claim in slack: T1/U1 is in no table of people"]
+    assert desk.events() == ["ann (T1/U1) pressed Claim in slack: T1/U1 is not listed in notifications.people"]
 
 
 @pytest.mark.parametrize(
     ("refusal", "said"),
     [
-        (errors.Forbidden('User "ann@example.com" cannot patch resource "incidents"'), "bound to that very name"),
-        (errors.Forbidden('coordinator" cannot impersonate resource "users"'), "may not act in the name of"),
+        (errors.Forbidden('User "ann@example.com" cannot patch resource "incidents"'), "incident-approver"),
+        (errors.Forbidden('coordinator" cannot impersonate resource "users"'), "permission to impersonate"),
         (errors.Unavailable("no answer"), "press again"),
     ],
 )
@@ -92,7 +92,7 @@ async def test_a_user_without_access_does_not_learn_who_claimed() -> None:
     desk.world.faults.inject(lambda: errors.Forbidden("denied"), user="bob", times=None)
     for decision in ("Claim", "Release", "Approve"):
         response = await desk.decisions.answer(replace(CLAIM, person="T1/U2", decision=decision))
-        assert "bob may not" in response
+        assert "bob lacks permission" in response
         assert "ann@example.com" not in response
 
 
@@ -114,7 +114,7 @@ async def test_press_outlasts_a_burst_of_write_conflicts() -> None:
 
 async def test_of_an_incident_that_is_gone_a_stranger_learns_nothing() -> None:
     gone = Press("slack", "T1/U1", "ann", "Claim", "shop", "gone", "")
-    assert await Desk().decisions.answer(gone) == "There is no such Incident any more."
+    assert await Desk().decisions.answer(gone) == "This Incident no longer exists."
     assert "notifications.people" in await Desk({}).decisions.answer(gone)
 
 

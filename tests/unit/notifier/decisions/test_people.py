@@ -20,11 +20,11 @@ def test_a_person_has_a_name_for_each_chat() -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("- {user: ann, slack: T1/U1}\n- {user: bob, slack: T1/U1}", "T1/U1 is ann already"),
+        ("- {user: ann, slack: T1/U1}\n- {user: bob, slack: T1/U1}", "T1/U1 is already mapped to ann"),
         ("- {user: 'system:serviceaccount:incident-commander:executor', slack: T1/U1}", "the name of a person"),
         ("- {slack: T1/U1}", "the name of a person"),
-        ("- {user: ann, slack: }", "a map of texts"),
-        ("- ann", "a map of texts"),
+        ("- {user: ann, slack: }", "a map of strings"),
+        ("- ann", "a map of strings"),
         ("ann: T1/U1", "must be a list"),
         ("- {", "no YAML"),
     ],
