@@ -1,4 +1,4 @@
-"""What is gathered about a target, cited and redacted, and how logs and series are read.
+"""Evidence about a target: collection through ports, citation, redaction, and log and time series analysis.
 
-For everybody who decides by evidence: agents, guards, actions, planning. It reads through ports.
+Used by agents, guards, actions and planning.
 """

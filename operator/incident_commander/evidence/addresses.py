@@ -1,4 +1,4 @@
-"""Addresses in text: in log lines about connections that failed, and in configuration values."""
+"""Extract network addresses from connection errors in logs and from configuration values."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ TROUBLE = phrases(
     "Timeout",
     "Unavailable",
 )
-"""Of a connection that failed."""
+"""Log patterns of connection failures."""
 _UNRESOLVED = phrases("DNSFailure", "NoInstances")
 _NAME = r"[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,62}[a-zA-Z0-9])?(?:\.[a-zA-Z0-9](?:[a-zA-Z0-9-]{0,62}[a-zA-Z0-9])?){0,8}"
 _NO_WORD = (
@@ -29,7 +29,7 @@ _NO_WORD = (
     r"|(?:names?|not|is|was|for|to|could|cannot|has|by|and|or|the|an?|of|in|at|unreachable|unknown|fail(?:ed|ure|s)|error|timed|timeout|subchannel|resolving)\b"
     r"(?![.:-]\w))"
 )
-"""What follows the word host in a sentence, and is none."""
+"""Lookahead that rejects ordinary English words where a hostname is expected."""
 _URL = re.compile(
     rf"[a-z][a-z0-9+.-]{{1,15}}://(?:[^@\s/]{{1,128}}@)?(?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?", re.IGNORECASE
 )
@@ -74,17 +74,17 @@ _HOSTS = (
         ),
     ),
 )
-"""How hosts are written in lines in lower case, each with pieces of which every match holds one."""
+"""Host patterns for lowercased lines, each with prefilter substrings of which every match contains one."""
 _NO_HOST = re.compile(r" on \d{1,3}(?:\.\d{1,3}){3}:53|\bhost:address=")
-"""What reads like a host: the resolver that was asked, and a label of MariaDB's driver for Java."""
-_ROOT = re.compile(r"(\w\.[a-zA-Z]{2,63})\.(?=:\d|$)")
-"""The dot that makes a name absolute, by which people spare the search domains (RFC 1034, 3.1)."""
-_OWN_SIDE = re.compile(r"\S+:\d+->")
+"""False hosts: the address of the DNS resolver, and a label in MariaDB Connector/J errors."""
+_TRAILING_DOT = re.compile(r"(\w\.[a-zA-Z]{2,63})\.(?=:\d|$)")
+"""The trailing dot of an absolute name, which bypasses the search domains (RFC 1034, 3.1)."""
+_SOURCE_ADDRESS = re.compile(r"\S+:\d+->")
 _LOCAL = re.compile(r"localhost|127\.\d+\.\d+\.\d+|0\.0\.0\.0|::1")
 _SOURCE_FILE = re.compile(r".*\.(c|cc|cpp|cs|ex|go|h|java|js|jsx|kt|lua|mjs|php|pl|py|rb|rs|scala|swift|ts|tsx)")
 _IP = re.compile(r"\d{1,3}(\.\d{1,3}){3}")
-_WORDS = frozenset({"remote", "connection", "host", "address", "socket", "endpoint", "the", "any", "all"})
-"""What follows "connect to" or "reach" where no host is named: can't connect to remote host."""
+_GENERIC_WORDS = frozenset({"remote", "connection", "host", "address", "socket", "endpoint", "the", "any", "all"})
+"""Generic words that appear instead of a hostname, as in "can't connect to remote host"."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -103,65 +103,65 @@ class Complaint:
     log: Log
     line: str
     at: float = 1.0
-    """How late in the log it stands (``Listened.recency``): 1 is the end."""
+    """Recency of the line in its log, from 0 (old) to 1 (latest)."""
 
     @cached_property
     def of_name(self) -> bool:
-        """Whether the name did not resolve (and not the connection that failed)."""
+        """Whether the failure was in DNS resolution rather than in the connection."""
         return _UNRESOLVED.search(self.line) is not None
 
 
 def addresses(line: str) -> tuple[Address, ...]:
-    """Hosts in a line about a failed connection; none for other lines, and for lines that quote such words."""
+    """Return the addresses in a connection error. Other lines, including quotes of such errors, have none."""
     return hosts(line) if is_trouble(line) else ()
 
 
 def is_trouble(line: str) -> bool:
-    """Whether a line is about a connection that failed."""
+    """Return True if a log line reports a connection failure."""
     return TROUBLE.match(line) is not None
 
 
 def hosts(line: str) -> tuple[Address, ...]:
-    """Every host in a line, but for the writer's own side of a connection and names of source files."""
-    return _hosts(line[:1000].lower())
+    """Return the addresses in a line, excluding the local end of a connection and source file names."""
+    return _parse_hosts(line[:1000].lower())
 
 
 @lru_cache(maxsize=1000)
-def _hosts(line: str) -> tuple[Address, ...]:
-    """Kept, because several analysers ask about the same lines."""
+def _parse_hosts(line: str) -> tuple[Address, ...]:
+    """Parse the addresses in a lowercased line. Cached because several analysers parse the same lines."""
     text = _NO_HOST.sub("", line) if ":53" in line or "host:address=" in line else line
     if ".:" in text:
-        text = _ROOT.sub(r"\1", text)
+        text = _TRAILING_DOT.sub(r"\1", text)
     if "->" in text:
-        text = _OWN_SIDE.sub("", text)
-    found: dict[str, Address] = {}
+        text = _SOURCE_ADDRESS.sub("", text)
+    by_host: dict[str, Address] = {}
     for pattern in (pattern for pieces, pattern in _HOSTS if any(piece in text for piece in pieces)):
         for match in pattern.finditer(text):
             host = match["host"].rstrip(".")
             port = match.groupdict().get("port")
-            known = found.get(host)
+            existing = by_host.get(host)
             if (
                 _LOCAL.fullmatch(host)
                 or _SOURCE_FILE.fullmatch(host)
                 or host.isdigit()
-                or (host in _WORDS and not port)
-                or (known is not None and known.port is not None)
+                or (host in _GENERIC_WORDS and not port)
+                or (existing is not None and existing.port is not None)
             ):
                 continue
-            found[host] = Address(host, int(port) if port else None)
-    return tuple(found.values())
+            by_host[host] = Address(host, int(port) if port else None)
+    return tuple(by_host.values())
 
 
 def in_value(written: str) -> list[Address]:
-    """The address that a configuration value is (or the host of the URL that it is); nothing for other values."""
-    written = _ROOT.sub(r"\1", written)
+    """Return the address in a configuration value (host, URL or connection string), or an empty list."""
+    written = _TRAILING_DOT.sub(r"\1", written)
     url = _URL.search(written) or _DSN.search(written)
     plain = re.fullmatch(rf"(?P<host>{_NAME})(?::(?P<port>\d{{1,5}}))?/?", written.strip())
     pairs = _PAIRS.search(written) if url is None and plain is None else None
     match = url or plain or pairs
     if match is None:
         return []
-    port = match["port"] if pairs is None or match["port"] else _pair_of_port(written)
+    port = match["port"] if pairs is None or match["port"] else _parse_port(written)
     return [Address(match["host"].lower(), int(port) if port else None)]
 
 
@@ -175,11 +175,11 @@ _PAIRS = re.compile(
 _PORT_PAIR = re.compile(r"(?:^|[;\s])port\s*=\s*(?P<port>\d{1,5})(?=[;\s]|$)", re.IGNORECASE)
 
 
-def _pair_of_port(written: str) -> str:
-    found = _PORT_PAIR.search(written)
-    return found["port"] if found is not None else ""
+def _parse_port(connection_string: str) -> str:
+    match = _PORT_PAIR.search(connection_string)
+    return match["port"] if match is not None else ""
 
 
 def is_ip(host: str) -> bool:
-    """Whether a host is an IPv4 address."""
+    """Return True if the host is an IPv4 address."""
     return _IP.fullmatch(host) is not None

@@ -1,4 +1,4 @@
-"""What Prometheus itself says of an alert: its condition holds, it holds no more, or nobody here ever looked."""
+"""Determine from Prometheus' ``ALERTS`` series whether an alert is active, resolved or not evaluated there."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from incident_commander.ports import Metrics, Series
 
 HISTORY = timedelta(minutes=30)
 STEP_SECONDS = 30
-_ROUNDED_SECONDS = 1
-"""Times are sent and answered in milliseconds, so that the point before the last is not exactly a step old."""
+_TOLERANCE_SECONDS = 1
+"""Tolerance for millisecond rounding: the second-to-last sample is not exactly one step old."""
 _COARSE_POINTS = 60
-"""Asked for of an alert that began before ``HISTORY``: enough to see that it was evaluated at all."""
+"""Samples requested for an alert older than ``HISTORY``; enough to show that it was evaluated."""
 
 
 class Presence(enum.StrEnum):
-    """What Prometheus says of one alert now. UNHEARD: it does not evaluate this alert, or could not be asked."""
+    """The state of an alert in Prometheus. UNHEARD means that it is not evaluated there, or the query failed."""
 
     ACTIVE = "Active"
     ABSENT = "Absent"
@@ -29,33 +29,33 @@ class Presence(enum.StrEnum):
 
 
 async def history_of(metrics: Metrics, alert: Alert, target: TargetRef | None, now: datetime) -> list[Series]:
-    """``ALERTS`` of the last half hour, or since the alert began where that says nothing.
+    """Query ``ALERTS`` for the last 30 minutes or, if that is empty, since the alert started.
 
-    Before and now stand in one answer: of two replicas behind one address, one may never have seen the alert, and its
-    silence beside the other's history would read as an end. Raises ``MetricsUnavailable``.
+    Past and current state come from one response. A load-balanced replica may never have seen the alert, and combining
+    its empty result with another replica's history would look like a resolution. Raises ``MetricsUnavailable``.
     """
     query = queries.alert(alert.labels, target)
-    found = await metrics.query_range(query, now - HISTORY, now, STEP_SECONDS)
+    history = await metrics.query_range(query, now - HISTORY, now, STEP_SECONDS)
     age = now - alert.starts_at
-    if any(series.points for series in found) or age <= HISTORY:
-        return found
+    if any(series.points for series in history) or age <= HISTORY:
+        return history
     step = math.ceil(age.total_seconds() / _COARSE_POINTS)
     return await metrics.query_range(query, now - timedelta(seconds=step * _COARSE_POINTS), now, step)
 
 
 def active(history: Sequence[Series], now: datetime) -> list[Series]:
-    """The instances that are there now, pending ones too: their condition holds.
+    """Return the alert instances that are firing or pending now.
 
-    Frontends that cache (Thanos, Mimir) may move the last point back by less than a step.
+    Caching query frontends (Thanos, Mimir) may move the last sample back by less than one step.
     """
-    since = now.timestamp() - STEP_SECONDS + _ROUNDED_SECONDS
+    since = now.timestamp() - STEP_SECONDS + _TOLERANCE_SECONDS
     return [series for series in history if series.points and series.points[-1][0] > since]
 
 
 def presence(history: Sequence[Series], now: datetime) -> Presence:
-    """Only an alert that this Prometheus has evaluated can be told to be absent.
+    """Classify an alert from its history. It is ABSENT only if this Prometheus evaluated it earlier.
 
-    One that comes from elsewhere (Grafana, another Prometheus) never had a series here.
+    An alert from another source, such as Grafana or another Prometheus, has no series here.
     """
     if active(history, now):
         return Presence.ACTIVE

@@ -1,4 +1,4 @@
-"""Who wrote an object last: its field managers, and the tools behind them."""
+"""Identify the field manager and tool that last modified an object."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ _TOOLS = {
     FIELD_MANAGER_EXECUTOR: "Incident Commander",
 }
 BORN = timedelta(seconds=2)
-"""What is written so soon after an object was made is part of making it."""
+"""Writes this soon after an object's creation are treated as part of the creation."""
 
 
 class Edit(NamedTuple):
-    """When somebody wrote what the object is configured with. ``path``: where that time stands in it."""
+    """A write to an object's configuration. ``path`` is the field path of its timestamp."""
 
     at: datetime
     by: str
@@ -38,32 +38,35 @@ class Edit(NamedTuple):
 
 
 def last_edit(obj: Object | None, kind: Kind | None = None) -> Edit | None:
-    """By ``managedFields``, whose times have whole seconds; a status is no edit. ``kind`` matters for a node alone."""
-    found = [
+    """Return the latest configuration write in ``managedFields``, ignoring status updates.
+
+    Timestamps have one-second resolution. ``kind`` only matters for nodes.
+    """
+    edits = [
         Edit(at, fields.text(entry, "manager"), f"metadata.managedFields[{n}].time")
         for n, entry in enumerate(fields.items(obj, "metadata", "managedFields"))
         if (at := fields.moment(entry, "time")) is not None
         and fields.text(entry, "subresource") != "status"
-        and _decides(kind, fields.mapping(entry, "fieldsV1"))
+        and _owns_configuration(kind, fields.mapping(entry, "fieldsV1"))
     ]
-    return max(found, default=None)
+    return max(edits, default=None)
 
 
 def last_alteration(obj: Object | None) -> Edit | None:
-    """The last edit, unless that made the object."""
-    edit, born = last_edit(obj), fields.created(obj or {})
-    return edit if edit is not None and (born is None or edit.at - born > BORN) else None
+    """Return the latest edit, or None if the object is unchanged since its creation."""
+    edit, created = last_edit(obj), fields.created(obj or {})
+    return edit if edit is not None and (created is None or edit.at - created > BORN) else None
 
 
 def tool(manager: str) -> str:
-    """What people call it; the manager itself where that is all that is known."""
+    """Return the display name of the tool behind a field manager, or the manager's name if unrecognised."""
     known = _TOOLS.get(manager)
     # kubectl names itself after its command: kubectl-edit, kubectl-patch, kubectl-set, kubectl-rollout.
-    return known or (manager.replace("-", " ", 1) if manager.startswith("kubectl-") else manager) or "somebody"
+    return known or (manager.replace("-", " ", 1) if manager.startswith("kubectl-") else manager) or "an unknown client"
 
 
-def _decides(kind: Kind | None, owned: dict[str, Any]) -> bool:
-    """Whether any of these fields (``fieldsV1``) is content; without a list of them, it may be."""
+def _owns_configuration(kind: Kind | None, owned: dict[str, Any]) -> bool:
+    """Return True if a ``fieldsV1`` set includes configuration. An empty set is assumed to."""
     if not owned:
         return True
     if kind == NODE:

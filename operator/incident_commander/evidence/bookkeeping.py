@@ -1,4 +1,4 @@
-"""What the operator writes for itself: neither evidence of anything, nor a change that somebody made."""
+"""Recognise the operator's own Events and state ConfigMaps, which are neither evidence nor user changes."""
 
 from __future__ import annotations
 
@@ -9,17 +9,19 @@ from incident_commander.api.names import EVENT_COMPONENT
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
-_STORES = re.compile(r"incident-commander-(?:attempts|circuit-breaker|model-costs|(?:changes|imported|record)-.+)")
+_STATE_CONFIG_MAPS = re.compile(
+    r"incident-commander-(?:attempts|circuit-breaker|model-costs|(?:changes|imported|record)-.+)"
+)
 
 
 def is_own(kind: Kind, obj: Object) -> bool:
-    """Whether this object is such. What it changes for a fix is not."""
+    """Return True for an Event or state ConfigMap of the operator. Remediation targets are not included."""
     if kind == EVENT:
-        told_by = fields.text(obj, "reportingComponent") or fields.text(obj, "source", "component")
-        return told_by == EVENT_COMPONENT
+        component = fields.text(obj, "reportingComponent") or fields.text(obj, "source", "component")
+        return component == EVENT_COMPONENT
     return is_store(kind, fields.name(obj))
 
 
 def is_store(kind: Kind, name: str) -> bool:
-    """Whether an object of this name has what the operator remembers."""
-    return kind == CONFIG_MAP and _STORES.fullmatch(name) is not None
+    """Return True if the kind and name identify one of the operator's state ConfigMaps."""
+    return kind == CONFIG_MAP and _STATE_CONFIG_MAPS.fullmatch(name) is not None

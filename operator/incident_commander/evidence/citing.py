@@ -1,7 +1,7 @@
-"""Citations of evidence: each can be looked up again where it says.
+"""Build citations that identify the source of each piece of evidence.
 
-The value of an object's field is read from the path itself, so it cannot differ from what the API server
-holds at that resourceVersion. Where text had to be cleaned or redacted to be shown, no resourceVersion is claimed.
+A field's value is read from the cited path, so it matches the object at that resourceVersion. If the value was
+sanitised or redacted, the citation has no resourceVersion.
 """
 
 from __future__ import annotations
@@ -32,18 +32,21 @@ _REDACTOR = Redactor()
 
 
 def spoken(text: str, limit: int = MAX_VALUE) -> str:
-    """Text of others as it may be said: one line, printable, without secrets; of a long JSON record its messages."""
-    said = _REDACTOR.text(clean_line(text))
-    if len(said) > limit and (short := abridged(said, limit)) is not None:
+    """Return untrusted text as one printable, redacted line of at most ``limit`` characters.
+
+    A long JSON record is reduced to its message fields.
+    """
+    redacted = _REDACTOR.text(clean_line(text))
+    if len(redacted) > limit and (short := abridged(redacted, limit)) is not None:
         return short
-    return said[:limit]
+    return redacted[:limit]
 
 
 def setting(name: str, value: Any) -> str:
     """Format the value of the field at path ``name`` on one line, hiding configuration that is not clearly harmless."""
-    written = _serialize(mask_field(split_path(name), value))
-    named = name.removesuffix(".value").rstrip("]").rsplit("[", 1)[-1]
-    return _REDACTOR.hide(written, "named") if holds_secret(named, written) else spoken(written)
+    text = _serialize(mask_field(split_path(name), value))
+    key = name.removesuffix(".value").rstrip("]").rsplit("[", 1)[-1]
+    return _REDACTOR.hide(text, "named") if holds_secret(key, text) else spoken(text)
 
 
 def _serialize(value: Any) -> str:
@@ -63,17 +66,17 @@ def _mask_at(obj: Object, path: str) -> Any:
 
 
 def value_at(obj: Object, path: str) -> Any:
-    """What stands at a path such as ``spec.containers[0].image``, or None."""
+    """Return the value at a path such as ``spec.containers[0].image``, or None."""
     steps = [int(index) if index else key for key, index in _STEP.findall(path)]
     return fields.value(obj, *steps)
 
 
 def of_object(obj: Object, path: str) -> Citation:
-    """A field of an object."""
-    written = _serialize(value_at(obj, path))
+    """Cite a field of an object."""
+    raw = _serialize(value_at(obj, path))
     shown = spoken(_serialize(_mask_at(obj, path)))
     version = fields.text(obj, "metadata", "resourceVersion")
-    exact = shown == written.strip()
+    exact = shown == raw.strip()
     return Citation(
         kind=CitationKind.OBJECT,
         ref=clean_line(reference(obj))[:1024],
@@ -84,7 +87,7 @@ def of_object(obj: Object, path: str) -> Citation:
 
 
 def of_entry(obj: Object, key: str, text: str, within: str = "data") -> Citation:
-    """What an entry of a map says somewhere: of the other text of a ConfigMap only a hash is kept as evidence."""
+    """Cite an excerpt of a map entry. Evidence retains only a hash of the rest of a ConfigMap value."""
     return Citation(
         kind=CitationKind.OBJECT,
         ref=clean_line(reference(obj))[:1024],
@@ -94,9 +97,9 @@ def of_entry(obj: Object, key: str, text: str, within: str = "data") -> Citation
 
 
 def of_event(event: Object) -> Citation:
-    """An event: the involved object, the reason, the message."""
-    about = fields.mapping(event, "involvedObject")
-    parts = (fields.text(about, key) for key in ("kind", "namespace", "name"))
+    """Cite an Event by its involved object, reason and message."""
+    involved = fields.mapping(event, "involvedObject")
+    parts = (fields.text(involved, key) for key in ("kind", "namespace", "name"))
     return Citation(
         kind=CitationKind.EVENT,
         ref=clean_line("/".join(part for part in parts if part))[:1024],
@@ -106,12 +109,12 @@ def of_event(event: Object) -> Citation:
 
 
 def of_metric(query: Query, value: str) -> Citation:
-    """A query and what it answered, with its unit."""
+    """Cite a query and its result. ``value`` includes the unit."""
     return Citation(kind=CitationKind.METRIC, ref=query.promql[:1024], path=query.name[:256], value=value[:MAX_VALUE])
 
 
 def of_log(log: Log, line: str) -> Citation:
-    """A line of a container's log, with its number where that is known."""
+    """Cite a container log line, with its line number if known."""
     previous = ":previous" if log.previous else ""
     ref = clean_line(f"Pod/{log.namespace}/{log.pod}/{log.container}{previous}")[:1024]
     number = log.number_of(line)
@@ -119,25 +122,25 @@ def of_log(log: Log, line: str) -> Citation:
 
 
 def of_note(note: Note, line: str) -> Citation:
-    """A line of another tool's output."""
+    """Cite a line of another tool's saved output."""
     return Citation(kind=CitationKind.NOTE, ref=clean_line(note.name)[:1024], value=spoken(line))
 
 
 def of_series(name: str, series: Series, value: str) -> Citation:
-    """A recorded series, named with its labels, and what was read from it, with its unit."""
+    """Cite a recorded series by name and labels. ``value`` includes the unit."""
     labels = ",".join(f'{key}="{text}"' for key, text in sorted(series.labels.items()) if key != "__name__")
     ref = clean_line(f"{name}{{{labels}}}")[:1024]
     return Citation(kind=CitationKind.METRIC, ref=ref, path=clean_line(name)[:256], value=value[:MAX_VALUE])
 
 
 def of_alert(alert: Alert) -> Citation:
-    """An alert: its name, and its summary and description, or labels."""
+    """Cite an alert by its summary and description, or by its labels if it has neither."""
     summary, description = (alert.annotations.get(name, "").strip() for name in ("summary", "description"))
-    told = [summary.rstrip(".")] if summary and summary not in description else []
-    said = "; ".join(filter(None, [*told, description])) or _labels(alert.labels)
-    return Citation(kind=CitationKind.ALERT, ref=clean_line(alert.name)[:1024], path="", value=spoken(said))
+    heading = [summary.rstrip(".")] if summary and summary not in description else []
+    text = "; ".join(filter(None, [*heading, description])) or _format_labels(alert.labels)
+    return Citation(kind=CitationKind.ALERT, ref=clean_line(alert.name)[:1024], path="", value=spoken(text))
 
 
-def _labels(labels: Mapping[str, str]) -> str:
-    """As Prometheus writes them."""
+def _format_labels(labels: Mapping[str, str]) -> str:
+    """Format labels in Prometheus notation."""
     return "{" + ", ".join(f'{key}="{text}"' for key, text in sorted(labels.items())) + "}"

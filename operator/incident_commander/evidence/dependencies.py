@@ -1,4 +1,4 @@
-"""What suffers when something fails: links from an object to what it needs, read from objects alone. Pure."""
+"""Derive dependency links between objects, to show which are affected when one fails. Pure."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Relation(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Link:
-    """``effect`` needs ``cause`` (both ``Kind/namespace/name``); ``words`` say what shows it."""
+    """A dependency of ``effect`` on ``cause`` (both ``Kind/namespace/name``), explained in ``words``."""
 
     effect: str
     cause: str
@@ -35,38 +35,42 @@ class Link:
     words: str
 
 
-_NOW = datetime.min.replace(tzinfo=UTC)
-"""Objects say who calls whom at any time."""
+_ANY_TIME = datetime.min.replace(tzinfo=UTC)
+"""Placeholder capture time: calls derived from objects do not depend on it."""
 
 
 def links(objects: Objects) -> tuple[Link, ...]:
-    """All links among the objects, each once. What was not read has none."""
+    """Return the distinct dependency links among the given objects."""
     topology = Topology(objects)
-    found = [*_of_pods(objects, topology), *_of_services(objects, topology), *_of_autoscalers(objects, topology)]
-    found += calls(objects, topology)
-    return tuple({(link.effect, link.cause, link.relation): link for link in reversed(found)}.values())[::-1]
+    all_links = [
+        *_link_pods(objects, topology),
+        *_link_services(objects, topology),
+        *_link_autoscalers(objects, topology),
+    ]
+    all_links += calls(objects, topology)
+    return tuple({(link.effect, link.cause, link.relation): link for link in reversed(all_links)}.values())[::-1]
 
 
-def _of_pods(objects: Objects, topology: Topology) -> Iterator[Link]:
+def _link_pods(objects: Objects, topology: Topology) -> Iterator[Link]:
     for pod in objects.get(kinds.POD.resource, ()):
         top = reference(topology.top(pod))
         node = fields.text(pod, "spec", "nodeName")
         if node and not pods.ready(pod):
-            # A pod that is well does not suffer from its node.
+            # A ready pod is not affected by its node.
             yield Link(top, f"Node/{node}", Relation.RUNS_ON, f"its pod {fields.name(pod)} is not ready on node {node}")
         for claim in claims_of(pod):
             ref = f"PersistentVolumeClaim/{fields.namespace(pod)}/{claim}"
             yield Link(top, ref, Relation.MOUNTS, f"its pod {fields.name(pod)} mounts the claim {claim}")
 
 
-def _of_services(objects: Objects, topology: Topology) -> Iterator[Link]:
+def _link_services(objects: Objects, topology: Topology) -> Iterator[Link]:
     for service in objects.get(kinds.SERVICE.resource, ()):
-        for behind in _behind(service, topology):
-            words = f"the Service {fields.name(service)} selects its pods"
-            yield Link(reference(service), behind, Relation.SELECTS, words)
+        for backend in _find_backends(service, topology):
+            reason = f"the Service {fields.name(service)} selects its pods"
+            yield Link(reference(service), backend, Relation.SELECTS, reason)
 
 
-def _of_autoscalers(objects: Objects, topology: Topology) -> Iterator[Link]:
+def _link_autoscalers(objects: Objects, topology: Topology) -> Iterator[Link]:
     for hpa in objects.get(kinds.HORIZONTAL_POD_AUTOSCALER.resource, ()):
         target = topology.scale_target(hpa)
         if target is not None:
@@ -74,15 +78,15 @@ def _of_autoscalers(objects: Objects, topology: Topology) -> Iterator[Link]:
 
 
 def calls(objects: Objects, topology: Topology) -> Iterator[Link]:
-    """From each workload to those behind the Services whose addresses it was given."""
+    """Yield a link from each workload to the backends of the Services that it is configured to call."""
     services = {reference(service): service for service in objects.get(kinds.SERVICE.resource, ())}
-    for call in graph.calls(Evidence(None, _NOW, objects), topology):
+    for call in graph.calls(Evidence(None, _ANY_TIME, objects), topology):
         service = services[call.target]
-        for called in _behind(service, topology):
-            if called != call.source:
-                words = f"it was given the address of the Service {fields.name(service)}"
-                yield Link(call.source, called, Relation.CALLS, words)
+        for backend in _find_backends(service, topology):
+            if backend != call.source:
+                reason = f"it is configured with the address of the Service {fields.name(service)}"
+                yield Link(call.source, backend, Relation.CALLS, reason)
 
 
-def _behind(service: Object, topology: Topology) -> tuple[str, ...]:
+def _find_backends(service: Object, topology: Topology) -> tuple[str, ...]:
     return tuple(dict.fromkeys(reference(topology.top(pod)) for pod in topology.pods_of(service)))

@@ -1,4 +1,4 @@
-"""Files of configuration as structures: YAML, JSON, TOML, properties, ini, and files of variables."""
+"""Parse configuration files: YAML, JSON, TOML, properties, INI and env files."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ import yaml
 
 from incident_commander.evidence.placeholders import referred, variable
 
-_LARGEST, _DEEPEST, _MOST = 400_000, 40, 4000
+_MAX_FILE_LENGTH, _MAX_DEPTH, _MOST = 400_000, 40, 4000
 _ANCHOR = re.compile(r"(?:^|[\s\[{,:-])&[A-Za-z0-9_]+(?:\s|$)", re.MULTILINE)
 _SECTION = re.compile(r"\[{1,2}(?P<name>[^\[\]\n]{1,200})\]{1,2}")
 _PAIR = re.compile(r"(?:export +)?(?P<key>[A-Za-z_][\w.\[\]-]{0,200})\s*(?P<by>[=:])\s*(?P<value>.*)")
@@ -24,90 +24,92 @@ _COMMENTS = ("#", ";", "!", "//")
 
 @lru_cache(maxsize=2)
 def document(text: str) -> Any:
-    """What a file says; None for what is none of these, too long, or written with aliases.
+    """Parse a configuration file and resolve its internal ``${...}`` references.
 
-    A few lines with aliases can stand for millions. References to other values of the file are filled. The last ones
-    are kept, since their routes and their addresses are asked for one after the other.
+    Returns None for an unknown format, an oversized file or YAML with anchors, which can expand exponentially. Recent
+    results are cached because route and address extraction parse the same file in turn.
     """
-    if len(text) > _LARGEST:
+    if len(text) > _MAX_FILE_LENGTH:
         return None
-    found = _read(text)
+    parsed = _parse(text)
     if "${" in text:
-        own = {variable(key): value for key, value in values(found) if "${" not in value}
-        return _referred(found, own, 0)
-    return found
+        literals = {variable(key): value for key, value in values(parsed) if "${" not in value}
+        return _resolve_references(parsed, literals, 0)
+    return parsed
 
 
-def _referred(written: Any, own: Mapping[str, str], depth: int) -> Any:
-    if isinstance(written, str):
-        return referred(written, own)
-    if depth < _DEEPEST and isinstance(written, dict):
-        return {key: _referred(below, own, depth + 1) for key, below in written.items()}
-    if depth < _DEEPEST and isinstance(written, list):
-        return [_referred(below, own, depth + 1) for below in written]
-    return written
+def _resolve_references(node: Any, literals: Mapping[str, str], depth: int) -> Any:
+    if isinstance(node, str):
+        return referred(node, literals)
+    if depth < _MAX_DEPTH and isinstance(node, dict):
+        return {key: _resolve_references(child, literals, depth + 1) for key, child in node.items()}
+    if depth < _MAX_DEPTH and isinstance(node, list):
+        return [_resolve_references(child, literals, depth + 1) for child in node]
+    return node
 
 
-def _read(text: str) -> Any:
+def _parse(text: str) -> Any:
     lines = [line for line in (raw.strip() for raw in text.splitlines()) if line and not line.startswith(_COMMENTS)]
     if not lines or lines[0][0] not in "{[" or _SECTION.fullmatch(lines[0]):
         pairs = [_PAIR.fullmatch(line) for line in lines]
         if any(_SECTION.fullmatch(line) for line in lines):
-            return _toml(text) or _of_pairs(lines)
+            return _parse_toml(text) or _parse_properties(lines)
         if lines and all(pair is not None and pair["by"] == "=" for pair in pairs):
-            return _of_pairs(lines)
-    return None if _ANCHOR.search(text) else _yaml(text)
+            return _parse_properties(lines)
+    return None if _ANCHOR.search(text) else _parse_yaml(text)
 
 
-def _yaml(text: str) -> Any:
+def _parse_yaml(text: str) -> Any:
     if text.lstrip()[:1] in ("{", "["):
         with suppress(ValueError, RecursionError):
-            return json.loads(text)  # many times as fast, and dashboards are long
+            return json.loads(text)  # much faster than YAML on large files such as dashboards
     try:
-        found = [one for one in yaml.load_all(text, Loader=yaml.CSafeLoader) if isinstance(one, (dict, list))]
+        documents = [
+            parsed for parsed in yaml.load_all(text, Loader=yaml.CSafeLoader) if isinstance(parsed, (dict, list))
+        ]
     except (yaml.YAMLError, ValueError, RecursionError):
         return None
-    return found[0] if len(found) == 1 else found or None
+    return documents[0] if len(documents) == 1 else documents or None
 
 
-def _toml(text: str) -> Any:
+def _parse_toml(text: str) -> Any:
     try:
         return tomllib.loads(text)
     except (tomllib.TOMLDecodeError, RecursionError):
         return None
 
 
-def _of_pairs(lines: list[str]) -> dict[Any, Any]:
-    """Properties such as ``routes[0].uri=...`` below each other, in their sections."""
-    found: dict[Any, Any] = {}
+def _parse_properties(lines: list[str]) -> dict[Any, Any]:
+    """Parse INI sections and properties such as ``routes[0].uri=...`` into nested dicts."""
+    tree: dict[Any, Any] = {}
     section = ""
     for line in lines[:_MOST]:
         if heading := _SECTION.fullmatch(line):
             section = f"{heading['name']}."
         elif pair := _PAIR.fullmatch(line):
             steps = [int(s) if s.isascii() and s.isdigit() else s for s in _STEP.findall(section + pair["key"])]
-            put(found, steps[:_DEEPEST], pair["value"].strip().strip("\"'"))
-    return found
+            put(tree, steps[:_MAX_DEPTH], pair["value"].strip().strip("\"'"))
+    return tree
 
 
 def put(into: dict[Any, Any], steps: list[Any], value: str) -> None:
-    """Sets what stands below the steps; a value that is in the way makes room."""
+    """Set a nested value at the path ``steps``, replacing any scalar along the path."""
     for step in steps[:-1]:
-        below = into.get(step)
-        into[step] = into = below if isinstance(below, dict) else {}
+        child = into.get(step)
+        into[step] = into = child if isinstance(child, dict) else {}
     if steps:
         into[steps[-1]] = value
 
 
 def values(written: Any, above: str = "", depth: int = 0) -> Iterator[tuple[str, str]]:
-    """Every text and number with its path: ``clients.orders.url``. Texts in a list stand together."""
+    """Yield each string and integer with its dotted path. A list of strings is joined with commas."""
     if isinstance(written, (str, int)) and not isinstance(written, bool):
         yield above, str(written)
-    elif isinstance(written, list) and written and all(isinstance(one, str) for one in written):
+    elif isinstance(written, list) and written and all(isinstance(item, str) for item in written):
         yield above, ",".join(written)
-    elif depth < _DEEPEST and isinstance(written, dict):
-        for key, below in written.items():
-            yield from values(below, f"{above}.{key}" if above else str(key), depth + 1)
-    elif depth < _DEEPEST and isinstance(written, list):
-        for below in written:
-            yield from values(below, above, depth + 1)
+    elif depth < _MAX_DEPTH and isinstance(written, dict):
+        for key, child in written.items():
+            yield from values(child, f"{above}.{key}" if above else str(key), depth + 1)
+    elif depth < _MAX_DEPTH and isinstance(written, list):
+        for child in written:
+            yield from values(child, above, depth + 1)

@@ -1,4 +1,4 @@
-"""Versions of objects as changes: each beside what the object was before. Pure."""
+"""Pair each version in the change journal with its predecessor. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from incident_commander.ports import Version
 
 @dataclass(frozen=True)
 class Edited:
-    """One change. ``before`` None: the object did not exist, or what it was is not remembered."""
+    """A change to an object. ``before`` is None if the object is new or its previous version was not recorded."""
 
     version: Version
     before: Version | None
@@ -31,30 +31,30 @@ class Edited:
 
     @property
     def what(self) -> str:
-        """Created, Changed, Restarted (the same program anew) or Deleted."""
+        """The type of change: Created, Changed, Restarted (rollout restart only) or Deleted."""
         if self.version.content is None and not self.version.digest:
             return "Deleted"
         if self.version.created:
             return "Created"
-        found = self.differences
-        return "Restarted" if found and all(difference.key in RESTARTED for difference in found) else "Changed"
+        diffs = self.differences
+        return "Restarted" if diffs and all(difference.key in RESTARTED for difference in diffs) else "Changed"
 
     @property
     def by(self) -> str:
-        """``by kubectl edit``, or for whom a fix was taken back with it; empty where nobody is known."""
+        """The attribution, such as ``by kubectl edit`` or the user who requested an undo; empty if unknown."""
         version = self.version
         if version.undone_for:
-            return f"taken back for {version.undone_for} by {tool(version.by)}"
+            return f"reverted for {version.undone_for} by {tool(version.by)}"
         return f"by {tool(version.by)}" if version.by else ""
 
     @property
     def said(self) -> str:
-        """``changed by kubectl edit``."""
+        """A summary of the change, such as ``changed by kubectl edit``."""
         return self.by if self.version.undone_for else f"{self.what.lower()} {self.by}".rstrip()
 
     @cached_property
     def differences(self) -> list[Difference]:
-        """Field by field, where both states are remembered; labels and annotations last."""
+        """The changed fields, with labels and annotations last; empty unless both versions were recorded."""
         before, after = self.before, self.version
         if before is None or before.content is None or after.content is None:
             return []
@@ -62,19 +62,19 @@ class Edited:
         return sorted(found, key=lambda difference: "metadata" in difference.path.split("."))
 
     def unseen(self) -> str:
-        """Why there are no differences to see; empty where there are, or need to be none."""
+        """Explain why a change has no visible diff. Empty if it has one or needs none."""
         if self.what != "Changed" or self.differences:
             return ""
         if self.version.kind == SECRET:
-            return "its values are never read"
+            return "Secret values are never read"
         if self.version.content is None:
-            return "too large to be remembered"
+            return "too large to record"
         if self.before is None or self.before.content is None:
-            return "what it was before is not remembered"
-        return "a secret value in it" if self.version.redacted else "nothing but when or by whom it was written"
+            return "previous version not recorded"
+        return "a redacted value changed" if self.version.redacted else "only write metadata changed"
 
     def to_json(self) -> dict[str, Any]:
-        """For programs."""
+        """Return the change as JSON data, with sensitive values masked."""
         version = self.version
         return {
             "at": format_time(version.at),
@@ -96,15 +96,15 @@ class Edited:
 
 
 def edits(versions: Sequence[Version], since: datetime | None = None) -> list[Edited]:
-    """Those after ``since``, in the order given: the newest first, as a ``ChangeHistory`` has them."""
-    found: list[Edited] = []
-    later: dict[tuple[object, ...], int] = {}
+    """Return the changes after ``since``. Both ``versions`` and the result are ordered newest first."""
+    changes: list[Edited] = []
+    successor_index: dict[tuple[object, ...], int] = {}
     for version in versions:
         key = (version.kind, version.namespace, version.name)
-        if (place := later.pop(key, None)) is not None:
-            found[place] = Edited(found[place].version, version)
+        if (index := successor_index.pop(key, None)) is not None:
+            changes[index] = Edited(changes[index].version, version)
         if since is None or version.at > since:
-            later[key] = len(found)
-            found.append(Edited(version, None))
-    # The oldest that is known of an object is no change, unless it began with it or was written in that time.
-    return [edit for edit in found if edit.before is not None or edit.version.created or since is not None]
+            successor_index[key] = len(changes)
+            changes.append(Edited(version, None))
+    # An object's oldest recorded version is a change only if it is the creation or was written after `since`.
+    return [edit for edit in changes if edit.before is not None or edit.version.created or since is not None]

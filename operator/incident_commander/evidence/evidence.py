@@ -1,4 +1,4 @@
-"""Evidence: everything that decisions may look at, gathered once, immutable, with its gaps named."""
+"""The immutable snapshot that decisions are based on, including a list of the data that is missing."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from incident_commander.ports import Object, Query, Series, Version
 
 @dataclass(frozen=True, slots=True)
 class Log:
-    """One container's log, or what was kept of it; ``previous`` is the container before the last restart.
+    """A container log or an excerpt of it. ``previous`` marks the log from before the last restart.
 
-    The last lines stand one after the other. Of a long log, those before them are a choice (``logs.excerpt``).
+    The final lines are contiguous. In a long log, earlier lines are a selection (``logs.excerpt``).
     """
 
     namespace: str
@@ -26,12 +26,12 @@ class Log:
     previous: bool
     lines: tuple[str, ...]
     numbers: tuple[int, ...] = ()
-    """Of each line in the whole log, counted from 1; 0 where that is not known. Empty: of none."""
+    """The 1-based position of each line in the full log, or 0 if unknown. Empty if all are unknown."""
     sampled: bool = False
-    """Only one complaint, of a summary: how much else was said, and when, is not known."""
+    """True for one error sample from a log summary; the volume and timing of other lines are unknown."""
 
     def number_of(self, line: str) -> int | None:
-        """Where a line stands in the whole log: its last occurrence. None where that is not known."""
+        """Return the line number of a line's last occurrence in the full log, or None if unknown."""
         if not self.numbers or line not in self.lines:
             return None
         return self.numbers[-1 - self.lines[::-1].index(line)] or None
@@ -39,7 +39,7 @@ class Log:
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """The answer to one named query. No series: asked, and there is no data."""
+    """The result of a named query. Empty ``series`` means that the query succeeded with no data."""
 
     query: Query
     series: tuple[Series, ...]
@@ -47,7 +47,7 @@ class Measured:
 
 @dataclass(frozen=True, slots=True)
 class Note:
-    """Output of a tool that no port stands for, as somebody saved it: a bundle's ``extra/NAME.txt``."""
+    """Saved output of an external tool, from a bundle's ``extra/NAME.txt``."""
 
     name: str
     lines: tuple[str, ...]
@@ -55,18 +55,17 @@ class Note:
 
 @dataclass(frozen=True, slots=True)
 class Evidence:
-    """Facts about one target, or about everything that was asked for, at one time.
+    """A snapshot of one target, namespace or cluster.
 
-    ``objects`` holds a list for each kind that was asked for (by ``Kind.resource``); an absent key means
-    "not asked or not readable", which ``gaps`` explains. ``metrics`` is keyed by query name.
-    ``series`` are those of a recording, by the name they were recorded under: their labels and units are
-    whatever the recorder's Prometheus has. ``alerts`` were active at that time.
-    ``unanswered`` are kinds (by ``Kind.resource``) for which the API server gave no usable answer: restarting, or
-    throttling; ``metrics`` where the time was over before Prometheus had answered. Unlike what is forbidden, they are
-    worth asking for again.
-    ``versions`` are those that the journal of changes remembers, the newest first.
-    ``partial`` are kinds (by ``Kind.resource``) of which there is, or may be, more than stands here: objects that were
-    broken or over a bound, answers that were refused. A kind that a recording never had is not among them.
+    ``objects`` is keyed by ``Kind.resource``. A missing kind was not requested or not readable; see ``gaps``.
+    ``metrics`` is keyed by query name.
+    ``series`` holds recorded series by saved name, with the labels and units of the source Prometheus.
+    ``alerts`` were active at capture time.
+    ``unanswered`` lists resources for which the API server was unavailable or throttling, and ``metrics`` if Prometheus
+    timed out. Unlike permission errors, these are worth retrying.
+    ``versions`` come from the change journal, newest first.
+    ``partial`` lists resources that may be incomplete because of malformed objects, limits or failed requests. It
+    excludes kinds that a recording never contained.
     """
 
     target: TargetRef | None
@@ -79,23 +78,23 @@ class Evidence:
     notes: Sequence[Note] = ()
     alerts: Sequence[Alert] = ()
     namespace: str | None = None
-    """Which one was asked about; None: all. What it lives on (DNS, control plane) is gathered beside it."""
+    """The requested namespace, or None for all. Cluster DNS and the control plane are collected in addition."""
     unanswered: Sequence[str] = ()
     partial: Sequence[str] = ()
     versions: Sequence[Version] = ()
     pasted: bool = False
-    """Somebody copied it from a terminal: whoever does that is in trouble."""
+    """True if a user pasted the input from a terminal, which implies that something is failing."""
 
     def of(self, kind: Kind) -> Sequence[Object]:
-        """Objects of a kind; empty when there are none or none could be read."""
+        """Return the objects of a kind; empty if there are none or they could not be read."""
         return self.objects.get(kind.resource, ())
 
     def asked(self, kind: Kind) -> bool:
-        """Whether objects of this kind were read; perhaps not all of them (``partial``)."""
+        """Return True if objects of this kind were read, even incompletely (see ``partial``)."""
         return kind.resource in self.objects
 
     def find(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
-        """One object by name, or None."""
+        """Return the object with this name, or None."""
         for item in self.of(kind):
             meta = item.get("metadata", {})
             if meta.get("name") == name and (not kind.namespaced or meta.get("namespace") == namespace):
@@ -104,13 +103,13 @@ class Evidence:
 
 
 def reference(obj: Object) -> str:
-    """``Kind/namespace/name`` or ``Kind/name``."""
+    """Return the object's ``Kind/namespace/name``, or ``Kind/name`` if it is cluster-scoped."""
     meta = obj.get("metadata", {})
     return "/".join(str(p) for p in (obj.get("kind"), meta.get("namespace"), meta.get("name")) if p)
 
 
 def target_of(obj: Object) -> TargetRef:
-    """A TargetRef that pins this incarnation of the object."""
+    """Return a TargetRef pinned to the object's UID and generation."""
     meta = obj.get("metadata", {})
     return TargetRef(
         api_version=obj.get("apiVersion", ""),

@@ -1,4 +1,4 @@
-"""Reading fields of objects that others wrote: a wrong type reads as absent, never as a crash."""
+"""Typed accessors for untrusted objects. A field of the wrong type is treated as absent and never raises."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from incident_commander.api.quantity import parse_quantity
 
 
 def value(obj: Any, *path: str | int) -> Any:
-    """What stands at the path, or None. Integers index lists."""
+    """Return the value at the path, or None. Integers index lists."""
     for step in path:
         if isinstance(step, int):
             if not isinstance(obj, list) or not 0 <= step < len(obj):
@@ -24,97 +24,97 @@ def value(obj: Any, *path: str | int) -> Any:
 
 
 def text(obj: Any, *path: str | int) -> str:
-    """A string at the path, or the empty string."""
-    found = value(obj, *path)
-    return found if isinstance(found, str) else ""
+    """Return the string at the path, or an empty string."""
+    raw = value(obj, *path)
+    return raw if isinstance(raw, str) else ""
 
 
 def integer(obj: Any, *path: str | int) -> int | None:
-    """An integer at the path, or None."""
-    found = value(obj, *path)
-    return found if isinstance(found, int) and not isinstance(found, bool) else None
+    """Return the integer at the path, or None."""
+    raw = value(obj, *path)
+    return raw if isinstance(raw, int) and not isinstance(raw, bool) else None
 
 
 def flag(obj: Any, *path: str | int) -> bool | None:
-    """A boolean at the path, or None."""
-    found = value(obj, *path)
-    return found if isinstance(found, bool) else None
+    """Return the boolean at the path, or None."""
+    raw = value(obj, *path)
+    return raw if isinstance(raw, bool) else None
 
 
 def mapping(obj: Any, *path: str | int) -> dict[str, Any]:
-    """An object at the path, or an empty one."""
-    found = value(obj, *path)
-    return found if isinstance(found, dict) else {}
+    """Return the dict at the path, or an empty dict."""
+    raw = value(obj, *path)
+    return raw if isinstance(raw, dict) else {}
 
 
 def strings(obj: Any, *path: str | int) -> dict[str, str]:
-    """A map of strings at the path (labels, annotations, selectors); entries of other types are left out."""
+    """Return the string entries of the map at the path, such as labels or annotations."""
     return {k: v for k, v in mapping(obj, *path).items() if isinstance(k, str) and isinstance(v, str)}
 
 
 def items(obj: Any, *path: str | int) -> list[dict[str, Any]]:
-    """The objects of a list at the path; others are left out."""
-    found = value(obj, *path)
-    return [item for item in found if isinstance(item, dict)] if isinstance(found, list) else []
+    """Return the dicts in the list at the path, skipping other items."""
+    raw = value(obj, *path)
+    return [item for item in raw if isinstance(item, dict)] if isinstance(raw, list) else []
 
 
 def words(obj: Any, *path: str | int) -> list[str]:
-    """The strings of a list at the path; others are left out."""
-    found = value(obj, *path)
-    return [item for item in found if isinstance(item, str)] if isinstance(found, list) else []
+    """Return the strings in the list at the path, skipping other items."""
+    raw = value(obj, *path)
+    return [item for item in raw if isinstance(item, str)] if isinstance(raw, list) else []
 
 
 def moment(obj: Any, *path: str | int) -> datetime | None:
-    """A time at the path (RFC 3339 with a zone), or None."""
+    """Return the RFC 3339 timestamp at the path in UTC, or None."""
     return parse_moment(text(obj, *path))
 
 
 def parse_moment(written: str) -> datetime | None:
-    """RFC 3339 with a zone as UTC, or None when it is not one."""
+    """Parse an RFC 3339 timestamp into UTC. Return None if it is invalid or has no time zone."""
     try:
-        found = datetime.fromisoformat(written.replace("Z", "+00:00"))
-        return found.astimezone(UTC) if found.tzinfo is not None else None
+        parsed = datetime.fromisoformat(written.replace("Z", "+00:00"))
+        return parsed.astimezone(UTC) if parsed.tzinfo is not None else None
     except (ValueError, OverflowError):
         return None
 
 
 def quantity(obj: Any, *path: str | int) -> Decimal | None:
-    """A Kubernetes quantity at the path (JSON numbers are allowed), or None."""
-    found = value(obj, *path)
-    if isinstance(found, int) and not isinstance(found, bool):
-        return Decimal(found)
-    if not isinstance(found, str):
+    """Return the Kubernetes quantity (string or integer) at the path, or None."""
+    raw = value(obj, *path)
+    if isinstance(raw, int) and not isinstance(raw, bool):
+        return Decimal(raw)
+    if not isinstance(raw, str):
         return None
     try:
-        return parse_quantity(found)
+        return parse_quantity(raw)
     except ValueError:
         return None
 
 
 def name(obj: Any) -> str:
-    """``metadata.name``."""
-    return _of_metadata(obj, "name")
+    """Return ``metadata.name``."""
+    return _read_metadata(obj, "name")
 
 
 def namespace(obj: Any) -> str:
-    """``metadata.namespace``."""
-    return _of_metadata(obj, "namespace")
+    """Return ``metadata.namespace``."""
+    return _read_metadata(obj, "namespace")
 
 
-def _of_metadata(obj: Any, key: str) -> str:
-    """As ``text``, several times as fast: no other fields are asked for so often."""
+def _read_metadata(obj: Any, key: str) -> str:
+    """Return a metadata string. This hot path is several times faster than ``text``."""
     try:
-        found = obj["metadata"][key]
+        raw = obj["metadata"][key]
     except (KeyError, TypeError, IndexError):
         return ""
-    return found if isinstance(found, str) else ""
+    return raw if isinstance(raw, str) else ""
 
 
 def condition(obj: Any, type_: str) -> dict[str, Any]:
-    """The condition of that type, or an empty object."""
+    """Return the status condition of the given type, or an empty dict."""
     return next((c for c in items(obj, "status", "conditions") if c.get("type") == type_), {})
 
 
 def created(obj: Any) -> datetime | None:
-    """``metadata.creationTimestamp``."""
+    """Return ``metadata.creationTimestamp``."""
     return moment(obj, "metadata", "creationTimestamp")

@@ -1,4 +1,4 @@
-"""Gathers evidence through the ports: in parallel, within bounds, and with every refusal as a named gap."""
+"""Collect evidence concurrently and within limits, recording each failed request as a gap."""
 
 from __future__ import annotations
 
@@ -42,14 +42,14 @@ from incident_commander.ports import (
     Version,
 )
 
-_REMEMBERED = timedelta(hours=24)
+_JOURNAL_LOOKBACK = timedelta(hours=24)
 
-_MAKERS = 4
-"""Kinds of custom resources that are read at a time, and how far up: Knative has three above a Deployment."""
-_OF_GUARDS = (kinds.SERVICE, kinds.DEPLOYMENT, kinds.REPLICA_SET, kinds.POD, kinds.EVENT)
-"""What tells who is behind a webhook, and what is wrong there."""
-_AT_ONCE = 4
-"""Lists of other custom resources: half of what else is asked at a time."""
+_MAX_OWNER_KINDS = 4
+"""Limit on custom owner levels, and on kinds per level. Knative has three levels above a Deployment."""
+_WEBHOOK_BACKEND_KINDS = (kinds.SERVICE, kinds.DEPLOYMENT, kinds.REPLICA_SET, kinds.POD, kinds.EVENT)
+"""Kinds needed to identify and diagnose an admission webhook's backend."""
+_CUSTOM_LIST_CONCURRENCY = 4
+"""Concurrent custom resource lists: half of the normal request concurrency."""
 
 
 async def gather(
@@ -66,31 +66,32 @@ async def gather(
     alerts: Sequence[Alert] = (),
     history: ChangeHistory | None = None,
 ) -> Evidence:
-    """Evidence about ``target`` and its ``namespace``. Never raises for what the outside refuses.
+    """Collect evidence about ``target`` and its ``namespace``. Failed requests become gaps, not exceptions.
 
-    ``target`` None: about everything there. ``namespace`` None: in all namespaces.
-    ``metrics`` None: there is no Prometheus, which is named as a gap where metrics are in scope.
-    ``alerts``: those that are active, where somebody asked.
-    ``history``: what remembers changes; None: nobody does, or its recording is among the others.
-    ``recording``: what is behind the ports was recorded; all of its logs are read, and its series and notes.
+    ``target``: None covers the whole namespace.
+    ``namespace``: None covers all namespaces.
+    ``metrics``: None if there is no Prometheus, which is a gap when metrics are in scope.
+    ``alerts``: the active alerts, if the caller fetched them.
+    ``history``: the change journal; None if there is none or it is part of the recording.
+    ``recording``: the recording behind the ports, if any. All of its logs, series and notes are read.
     """
     gathering = _Gathering(cluster, metrics, clock, namespace, target, limits, alerts)
     await gathering.read_objects(scope)
-    followers: list[Awaitable[None]] = [gathering.read_custom()] if scope.custom else []
+    reads: list[Awaitable[None]] = [gathering.read_custom()] if scope.custom else []
     if recording is not None:
         gathering.take(recording)
     if scope.logs:
-        followers.append(gathering.read_logs(recording))
+        reads.append(gathering.read_logs(recording))
     if history is not None:
-        followers.append(gathering.read_versions(history))
+        reads.append(gathering.read_versions(history))
     if scope.metrics:
-        followers.append(gathering.read_metrics(alert_labels, scope.surroundings))
-    await asyncio.gather(*followers)
+        reads.append(gathering.read_metrics(alert_labels, scope.surroundings))
+    await asyncio.gather(*reads)
     return gathering.evidence()
 
 
 class _Gathering:
-    """One gathering: what came so far, and what is left of the bounds."""
+    """The results and remaining budget of one collection run."""
 
     def __init__(
         self,
@@ -123,12 +124,12 @@ class _Gathering:
         self._versions: Sequence[Version] = ()
 
     def evidence(self) -> Evidence:
-        """Everything gathered, as of the start."""
+        """Return the collected evidence, timestamped with the start of the run."""
         return Evidence(
             target=self._target,
             namespace=self._namespace,
             captured_at=self._calls.started,
-            objects={resource: tuple(found) for resource, found in self._objects.items()},
+            objects={resource: tuple(objects) for resource, objects in self._objects.items()},
             logs=tuple(self._logs),
             metrics=self._measured,
             series=self._series or {name: m.series for name, m in self._measured.items() if name in self._ranged},
@@ -141,7 +142,7 @@ class _Gathering:
         )
 
     def take(self, recording: Recording) -> None:
-        """What a recording holds beside objects."""
+        """Load a recording's series, notes, alerts, versions and warnings."""
         self._recorded = True
         self._series = recording.series()
         lines = self._limits.log_lines
@@ -155,149 +156,161 @@ class _Gathering:
             self._gaps.add(finding)
 
     async def read_objects(self, scope: Scope) -> None:
-        """All kinds of the scope, and the target's own kind."""
+        """Read all kinds in the scope, and the target's kind."""
         wanted = dict.fromkeys(scope.kinds)
-        own = kinds.kind_of(self._target.api_version, self._target.kind) if self._target is not None else None
-        if own is not None and own != kinds.SECRET:
-            wanted.setdefault(own)
-        answers = await asyncio.gather(*(self._list(kind, scope) for kind in wanted))
-        found = dict(zip(wanted, answers, strict=True))
-        if scope.surroundings and (listed := found.get(kinds.POD)):
-            beside = await asyncio.gather(*(self._listed(one) for one in of_nodes(listed, self._namespace)))
-            found[kinds.POD] = [*listed, *(pod for more in beside for pod in more or ())]
+        target_kind = kinds.kind_of(self._target.api_version, self._target.kind) if self._target is not None else None
+        if target_kind is not None and target_kind != kinds.SECRET:
+            wanted.setdefault(target_kind)
+        responses = await asyncio.gather(*(self._list(kind, scope) for kind in wanted))
+        by_kind = dict(zip(wanted, responses, strict=True))
+        if scope.surroundings and (listed := by_kind.get(kinds.POD)):
+            node_pods = await asyncio.gather(
+                *(self._list_within_budget(listing) for listing in of_nodes(listed, self._namespace))
+            )
+            by_kind[kinds.POD] = [*listed, *(pod for more in node_pods for pod in more or ())]
         if scope.surroundings:
-            found |= await self._with(found, self._elsewhere(found, scope))
-            found |= await self._read_makers(found, scope)
-        services = frozenset(fields.name(s) for s in found.get(kinds.SERVICE) or ())
-        for kind, objects in found.items():
+            by_kind |= await self._list_and_merge(by_kind, self._plan_extra_listings(by_kind, scope))
+            by_kind |= await self._read_custom_owners(by_kind, scope)
+        services = frozenset(fields.name(s) for s in by_kind.get(kinds.SERVICE) or ())
+        for kind, objects in by_kind.items():
             if objects is not None:
-                self._keep(kind, objects, services)
+                self._store_objects(kind, objects, services)
 
-    def _elsewhere(self, found: Mapping[Kind, list[Object] | None], scope: Scope) -> list[Listing]:
-        """Who is behind webhooks that fail here, controllers that a pod here waits for, and who lets requests in."""
+    def _plan_extra_listings(self, by_kind: Mapping[Kind, list[Object] | None], scope: Scope) -> list[Listing]:
+        """Return lists for other namespaces: failing webhooks' backends, platform and ingress controllers."""
         if self._namespace is None:
             return []
-        guarded = places(found.get(kinds.EVENT) or (), self._namespace)
-        wanted = [Listing(kind, place) for place in guarded for kind in _OF_GUARDS]
-        here = [pod for pod in found.get(kinds.POD) or () if fields.namespace(pod) == self._namespace]
-        if self._namespace != SYSTEM and waits_for_platform(here):
+        webhook_namespaces = places(by_kind.get(kinds.EVENT) or (), self._namespace)
+        wanted = [Listing(kind, namespace) for namespace in webhook_namespaces for kind in _WEBHOOK_BACKEND_KINDS]
+        local_pods = [pod for pod in by_kind.get(kinds.POD) or () if fields.namespace(pod) == self._namespace]
+        if self._namespace != SYSTEM and waits_for_platform(local_pods):
             wanted += [Listing(kind, SYSTEM) for kind in (kinds.POD, kinds.REPLICA_SET, kinds.DEPLOYMENT)]
-        if scope.logs and found.get(kinds.INGRESS):
+        if scope.logs and by_kind.get(kinds.INGRESS):
             wanted += entrances.LISTINGS
         return wanted
 
-    async def _with(
-        self, found: Mapping[Kind, list[Object] | None], wanted: Sequence[Listing]
+    async def _list_and_merge(
+        self, by_kind: Mapping[Kind, list[Object] | None], wanted: Sequence[Listing]
     ) -> dict[Kind, list[Object]]:
-        """What was found of their kinds, and what these lists add to it."""
-        answers = await asyncio.gather(*map(self._listed, wanted))
-        read = {one.kind: list(found.get(one.kind) or ()) for one in wanted}
-        for one, objects in zip(wanted, answers, strict=True):
-            known = {(fields.namespace(obj), fields.name(obj)) for obj in read[one.kind]}
-            read[one.kind] += [obj for obj in objects or () if (fields.namespace(obj), fields.name(obj)) not in known]
-        return {kind: objects for kind, objects in read.items() if objects}
+        """Run additional list requests and merge the results with the objects already read for those kinds."""
+        responses = await asyncio.gather(*map(self._list_within_budget, wanted))
+        merged = {listing.kind: list(by_kind.get(listing.kind) or ()) for listing in wanted}
+        for listing, objects in zip(wanted, responses, strict=True):
+            known = {(fields.namespace(obj), fields.name(obj)) for obj in merged[listing.kind]}
+            merged[listing.kind] += [
+                obj for obj in objects or () if (fields.namespace(obj), fields.name(obj)) not in known
+            ]
+        return {kind: objects for kind, objects in merged.items() if objects}
 
-    async def _read_makers(self, found: Mapping[Kind, list[Object] | None], scope: Scope) -> dict[Kind, list[Object]]:
-        """The custom resources that something is made from, and those that they are made from in turn."""
+    async def _read_custom_owners(
+        self, by_kind: Mapping[Kind, list[Object] | None], scope: Scope
+    ) -> dict[Kind, list[Object]]:
+        """Read the custom resources that own the collected objects, following the owner chain upwards."""
         read: dict[Kind, list[Object]] = {}
-        below = [obj for objects in found.values() for obj in objects or ()]
-        for _ in range(_MAKERS):
-            owners = [owner[1] for obj in below if (owner := custom_owner(obj)) is not None]
-            wanted = [kind for kind in dict.fromkeys(owners) if kind not in read][:_MAKERS]
-            answers = await asyncio.gather(*(self._list(kind, scope) for kind in wanted))
-            read |= {kind: objects or [] for kind, objects in zip(wanted, answers, strict=True)}
-            below = [obj for objects in answers for obj in objects or ()]
+        children = [obj for objects in by_kind.values() for obj in objects or ()]
+        for _ in range(_MAX_OWNER_KINDS):
+            owners = [owner[1] for obj in children if (owner := custom_owner(obj)) is not None]
+            wanted = [kind for kind in dict.fromkeys(owners) if kind not in read][:_MAX_OWNER_KINDS]
+            responses = await asyncio.gather(*(self._list(kind, scope) for kind in wanted))
+            read |= {kind: objects or [] for kind, objects in zip(wanted, responses, strict=True)}
+            children = [obj for objects in responses for obj in objects or ()]
         return {kind: objects for kind, objects in read.items() if objects}
 
     async def _list(self, kind: Kind, scope: Scope) -> list[Object] | None:
-        """None when the first of the lists, which is the namespace's own, could not be read."""
+        """List the objects of a kind. Return None if the list for the requested namespace failed."""
         wanted = listings(kind, self._namespace, self._target, system=scope.surroundings)
-        answers = await asyncio.gather(*(self._listed(one) for one in wanted))
-        own = [answers[0]] if kind != kinds.LEASE else answers
-        if all(answer is None for answer in own):
+        responses = await asyncio.gather(*(self._list_within_budget(listing) for listing in wanted))
+        required = [responses[0]] if kind != kinds.LEASE else responses
+        if all(response is None for response in required):
             self._partial += [] if kind in self._never_recorded else [kind]
             return None
-        return [obj for answer in answers for obj in answer or ()]
+        return [obj for response in responses for obj in response or ()]
 
-    async def _listed(self, one: Listing) -> list[Object] | None:
-        return await self._calls.ask(str(one), lambda: self._list_of(one))
+    async def _list_within_budget(self, listing: Listing) -> list[Object] | None:
+        return await self._calls.ask(str(listing), lambda: self._request_list(listing))
 
-    async def _list_of(self, one: Listing) -> list[Object]:
+    async def _request_list(self, listing: Listing) -> list[Object]:
         try:
-            return await self._cluster.list(one.kind, one.namespace, labels=one.labels, fields=one.fields)
+            return await self._cluster.list(
+                listing.kind, listing.namespace, labels=listing.labels, fields=listing.fields
+            )
         except NotFound:
             return []  # a resource that is not installed has no objects
         except (Unavailable, Throttled):
-            self._unanswered.append(one.kind)
+            self._unanswered.append(listing.kind)
             raise
         except NotRecorded:
-            self._never_recorded.add(one.kind)
+            self._never_recorded.add(listing.kind)
             raise
 
     async def read_custom(self) -> None:
-        """Custom resources of the namespace and of the cluster. They have bounds of their own: nobody waits for them.
+        """Read namespaced and cluster-scoped custom resources under a separate budget, to bound the delay.
 
-        What is not answered for is a gap, and not worth another gathering.
+        A failed request is recorded as a gap but does not trigger another collection.
         """
         cluster, limits = self._cluster, self._limits
         if not isinstance(cluster, Extended):
             return
-        bounds = replace(limits, calls=limits.custom_kinds + 1, concurrency=_AT_ONCE, seconds=limits.custom_seconds)
+        bounds = replace(
+            limits, calls=limits.custom_kinds + 1, concurrency=_CUSTOM_LIST_CONCURRENCY, seconds=limits.custom_seconds
+        )
         calls = Calls(self._clock, bounds, self._gaps)
-        known = await calls.ask("which custom resources there are", cluster.custom_kinds) or ()
+        known = await calls.ask("custom resource discovery", cluster.custom_kinds) or ()
         known = [kind for kind in known if kind.resource not in self._objects]
         wanted = fewest_first(known)[: limits.custom_kinds]
-        if left := len(known) - len(wanted):
-            self._gaps.add(f"{left} of {len(known)} kinds were not asked for", "custom resources")
+        if skipped := len(known) - len(wanted):
+            self._gaps.add(f"{skipped} of {len(known)} kinds were skipped (limit reached)", "custom resources")
 
-        async def listed(kind: Kind) -> list[Object] | None:
-            place = self._namespace if kind.namespaced else None
-            return await calls.ask(kind.resource, lambda: cluster.list(kind, place))
+        async def list_objects(kind: Kind) -> list[Object] | None:
+            namespace = self._namespace if kind.namespaced else None
+            return await calls.ask(kind.resource, lambda: cluster.list(kind, namespace))
 
-        for kind, objects in zip(wanted, await asyncio.gather(*map(listed, wanted)), strict=True):
+        for kind, objects in zip(wanted, await asyncio.gather(*map(list_objects, wanted)), strict=True):
             if objects:
-                self._keep(kind, objects, frozenset())
+                self._store_objects(kind, objects, frozenset())
 
-    def _keep(self, kind: Kind, objects: list[Object], services: frozenset[str]) -> None:
-        kept: list[Object] = []
+    def _store_objects(self, kind: Kind, objects: list[Object], services: frozenset[str]) -> None:
+        retained: list[Object] = []
         readable = [o for o in objects if sound(o)]
         if len(readable) < len(objects):
             self._gaps.add(f"{len(objects) - len(readable)} are not well-formed objects", kind.resource)
             self._partial.append(kind)
-        for obj in relevant_first(kind, [one for one in readable if not is_own(kind, one)], self._target):
+        for obj in relevant_first(kind, [item for item in readable if not is_own(kind, item)], self._target):
             trimmed = trim(kind, obj, services)
             size = size_of(trimmed)
-            if len(kept) >= self._limits.objects_per_kind or self._bytes + size > self._limits.bytes:
-                self._gaps.add(
-                    f"{len(kept)} of {len(objects)} were looked at; the rest is over the bound", kind.resource
-                )
+            if len(retained) >= self._limits.objects_per_kind or self._bytes + size > self._limits.bytes:
+                self._gaps.add(f"only {len(retained)} of {len(objects)} were analysed (limit reached)", kind.resource)
                 self._partial.append(kind)
                 break
             self._bytes += size
-            kept.append(trimmed)
-        self._objects[kind.resource] = kept
+            retained.append(trimmed)
+        self._objects[kind.resource] = retained
 
     async def read_versions(self, history: ChangeHistory) -> None:
-        """What changed here of late, the newest first. Who never remembered anything leaves no gap."""
-        now, what = self._calls.started, "the journal of changes"
-        self._versions = await self._calls.ask(what, lambda: history.since(self._namespace, now - _REMEMBERED)) or ()
-        for finding in await self._calls.ask(what, lambda: history.findings(now)) or () if self._versions else ():
-            self._gaps.add(finding, what)
+        """Read recent versions from the change journal, newest first. An empty journal is not a gap."""
+        now, source = self._calls.started, "change journal"
+        self._versions = (
+            await self._calls.ask(source, lambda: history.since(self._namespace, now - _JOURNAL_LOOKBACK)) or ()
+        )
+        for finding in await self._calls.ask(source, lambda: history.findings(now)) or () if self._versions else ():
+            self._gaps.add(finding, source)
 
     async def read_logs(self, recording: Recording | None) -> None:
-        """All logs of a recording; of a cluster, last and previous logs that are worth the calls."""
-        everything = self._objects.get(kinds.POD.resource, [])
+        """Read all logs of a recording, or the most relevant current and previous logs of a live cluster."""
+        all_pods = self._objects.get(kinds.POD.resource, [])
         if recording is not None:
-            read = recorded_logs(recording, calls=self._calls, limits=self._limits, gaps=self._gaps)
-            self._logs = read + summarised_logs(recording.notes(), everything, read)
+            logs = recorded_logs(recording, calls=self._calls, limits=self._limits, gaps=self._gaps)
+            self._logs = logs + summarised_logs(recording.notes(), all_pods, logs)
             return
-        own = self._pods_of_target()
-        called = called_by(own, self._objects)
-        chosen, gaps = worth_reading(everything, own, self._target is not None, self._limits, self._namespace, called)
+        target_pods = self._pods_of_target()
+        called = called_by(target_pods, self._objects)
+        chosen, gaps = worth_reading(
+            all_pods, target_pods, self._target is not None, self._limits, self._namespace, called
+        )
         for gap in gaps:
             self._gaps.add(gap, "logs")
-        read = await live_logs(chosen, cluster=self._cluster, calls=self._calls, limits=self._limits, gaps=self._gaps)
-        self._logs = entrances.narrowed(read, self._objects, self._namespace)
+        logs = await live_logs(chosen, cluster=self._cluster, calls=self._calls, limits=self._limits, gaps=self._gaps)
+        self._logs = entrances.narrowed(logs, self._objects, self._namespace)
 
     def _pods_of_target(self) -> list[Object]:
         if self._target is None:
@@ -306,41 +319,43 @@ class _Gathering:
         if kind is None:
             return []
         for obj in self._objects.get(kind.resource, []):
-            in_place = not kind.namespaced or fields.namespace(obj) == (self._target.namespace or "")
-            if in_place and fields.name(obj) == self._target.name:
+            in_namespace = not kind.namespaced or fields.namespace(obj) == (self._target.namespace or "")
+            if in_namespace and fields.name(obj) == self._target.name:
                 return pods_of(obj, self._objects)
         return []
 
     async def read_metrics(self, alert_labels: Sequence[Mapping[str, str]], surroundings: bool) -> None:
-        """The series that diagnosis and prediction reason from. A recording has those of the surroundings itself."""
+        """Query the series for diagnosis and prediction. Recordings already include namespace and node series."""
         if self._metrics is None:
             self._gaps.add("not in the bundle" if self._recorded else "no Prometheus is configured", "metrics")
             return
         claims = bool(self._objects.get(kinds.PERSISTENT_VOLUME_CLAIM.resource))
-        whole = self._namespace if not self._recorded else None
-        released = released_beside(self._target, self._objects, self._calls.started) if surroundings and whole else []
-        ranges, instants = worth_asking(self._target, self._namespace, whole, claims, alert_labels, released)
-        if surroundings and whole is not None:
-            ranges |= {query.name: query for query in around(whole, self._nodes_in_use(whole))}
+        live_namespace = self._namespace if not self._recorded else None
+        released = (
+            released_beside(self._target, self._objects, self._calls.started) if surroundings and live_namespace else []
+        )
+        ranges, instants = worth_asking(self._target, self._namespace, live_namespace, claims, alert_labels, released)
+        if surroundings and live_namespace is not None:
+            ranges |= {query.name: query for query in around(live_namespace, self._nodes_in_use(live_namespace))}
         await asyncio.gather(
-            *(self._measure(key, query, ranged=True) for key, query in ranges.items()),
-            *(self._measure(key, query, ranged=False) for key, query in instants.items()),
+            *(self._run_query(key, query, ranged=True) for key, query in ranges.items()),
+            *(self._run_query(key, query, ranged=False) for key, query in instants.items()),
         )
 
     def _nodes_in_use(self, namespace: str) -> list[Object]:
-        """The nodes of the target's pods, then those of the other pods of the namespace."""
-        here = [p for p in self._objects.get(kinds.POD.resource, []) if fields.namespace(p) == namespace]
-        names = dict.fromkeys(fields.text(p, "spec", "nodeName") for p in (*self._pods_of_target(), *here))
-        known = {fields.name(n): n for n in self._objects.get(kinds.NODE.resource, [])}
-        return [known[name] for name in names if name in known]
+        """Return the nodes of the target's pods, then those of the namespace's other pods."""
+        local_pods = [p for p in self._objects.get(kinds.POD.resource, []) if fields.namespace(p) == namespace]
+        names = dict.fromkeys(fields.text(p, "spec", "nodeName") for p in (*self._pods_of_target(), *local_pods))
+        by_name = {fields.name(n): n for n in self._objects.get(kinds.NODE.resource, [])}
+        return [by_name[name] for name in names if name in by_name]
 
-    async def _measure(self, key: str, query: Query, *, ranged: bool) -> None:
+    async def _run_query(self, key: str, query: Query, *, ranged: bool) -> None:
         metrics = self._metrics
         if metrics is None:
             return
         start = self._calls.started - timedelta(seconds=self._limits.history_seconds)
         step = self._limits.step_seconds
-        found = await self._calls.ask(
+        series = await self._calls.ask(
             f"query {query.name}",
             lambda: (
                 metrics.query_range(query, start, self._calls.started, step)
@@ -348,11 +363,13 @@ class _Gathering:
                 else metrics.query(query, self._calls.started)
             ),
         )
-        if found is None and self._calls.late:
+        if series is None and self._calls.late:
             self._unmeasured = ["metrics"]
-        if found is not None:
-            most = self._limits.series
-            if len(found) > most:
-                self._gaps.add(f"{most} of {len(found)} series were looked at", f"query {query.name}")
-            self._measured[key] = Measured(query, tuple(found[:most]))
+        if series is not None:
+            limit = self._limits.series
+            if len(series) > limit:
+                self._gaps.add(
+                    f"only {limit} of {len(series)} series were analysed (limit reached)", f"query {query.name}"
+                )
+            self._measured[key] = Measured(query, tuple(series[:limit]))
             self._ranged.update([key] if ranged else [])

@@ -1,4 +1,4 @@
-"""Log text as lines that can be shown: no escape sequences, no control characters, no endless lines."""
+"""Sanitise log text for display by removing escape sequences and control characters and truncating lines."""
 
 from __future__ import annotations
 
@@ -20,26 +20,26 @@ _CONTROL = re.compile(r"[\x00-\x1f\x7f-\x9f\u200b-\u200f\u2028-\u202e\u2066-\u20
 
 
 def clean_line(line: str) -> str:
-    """The line without terminal escapes, control and direction characters, at most ``MAX_LINE`` long.
+    """Strip terminal escapes, control and bidirectional characters, and truncate to ``MAX_LINE``.
 
-    A longer JSON record loses what is no message first, and stays JSON.
+    A longer JSON record loses its non-message fields first and remains valid JSON.
     """
     if MAX_LINE < len(line) <= LARGEST and (short := abridged(line, MAX_LINE)) is not None:
         line = short
     text = line[: 4 * MAX_LINE]
-    if not text.isprintable():  # all that is replaced is not: most lines need not be searched for it
+    if not text.isprintable():  # the patterns only match unprintable text
         text = _CONTROL.sub("", _SPACE.sub(" ", _ESCAPES.sub("", text)))
     text = text.strip()
     return text if len(text) <= MAX_LINE else text[: MAX_LINE - 1] + "…"
 
 
 def clean_lines(text: str, most: int) -> tuple[str, ...]:
-    """The last ``most`` lines that are not empty."""
+    """Return the last ``most`` non-empty lines, sanitised."""
     return tuple(line for _, line in numbered_lines(text, most))
 
 
 def numbered_lines(text: str, most: int) -> list[tuple[int, str]]:
-    """The same, each with its number, counted from 1."""
+    """Return the last ``most`` non-empty lines, sanitised, with their 1-based line numbers."""
     lines = text.split("\n")
     first = max(0, len(lines) - 4 * most)
     cleaned = ((number, clean_line(line)) for number, line in enumerate(lines[first:], first + 1))

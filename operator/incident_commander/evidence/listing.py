@@ -1,4 +1,4 @@
-"""Which lists are asked for: the namespace's own, and the few elsewhere that its workloads live on. Pure."""
+"""Plan the list requests for a namespace and the system components that it depends on. Pure."""
 
 from __future__ import annotations
 
@@ -14,22 +14,22 @@ from incident_commander.ports import Object
 
 SYSTEM = "kube-system"
 
-_EVENTS_OF_NODES_IN = "default"
+_NODE_EVENT_NAMESPACE = "default"
 """The kubelet and the node controller write events about nodes there."""
 
-_LEASES_IN = (SYSTEM, "kube-node-lease")
-"""Who of the control plane leads and lives, and when each node last said that it does."""
+_LEASE_NAMESPACES = (SYSTEM, "kube-node-lease")
+"""Namespaces of the control plane's leader election Leases and of node heartbeats."""
 
 _DNS = "k8s-app in (kube-dns,coredns)"
 _CONTROL_PLANE = "tier=control-plane"
-_OF_EACH_NODE = "k8s-app in (kube-proxy,calico-node,canal,cilium,flannel,kube-router,weave-net)"
-_NODES = 4
-"""Nodes whose kube-proxy and network plugin are looked at: there may be thousands."""
+_NODE_NETWORKING = "k8s-app in (kube-proxy,calico-node,canal,cilium,flannel,kube-router,weave-net)"
+_MAX_NODES = 4
+"""Limit on nodes whose kube-proxy and CNI pods are read, since a cluster may have thousands."""
 
 
 @dataclass(frozen=True, slots=True)
 class Listing:
-    """One list. ``labels`` and ``fields`` are selectors in kubectl's syntax."""
+    """A list request. ``labels`` and ``fields`` are selectors in kubectl syntax."""
 
     kind: Kind
     namespace: str | None
@@ -43,9 +43,9 @@ class Listing:
 
 
 def listings(kind: Kind, namespace: str | None, target: TargetRef | None, *, system: bool) -> list[Listing]:
-    """The lists that together are the objects of a kind. ``namespace`` None: of all namespaces.
+    """Return the list requests for a kind. A ``namespace`` of None means all namespaces.
 
-    ``system``: with the cluster's DNS and its control plane, as far as they run as pods of kube-system.
+    ``system`` adds the cluster DNS and control plane pods in kube-system.
     """
     if not kind.namespaced:
         return [Listing(kind, None)]
@@ -54,32 +54,33 @@ def listings(kind: Kind, namespace: str | None, target: TargetRef | None, *, sys
     if namespace is None:
         return [Listing(kind, None)]
     if kind == kinds.LEASE:
-        return [Listing(kind, place) for place in _LEASES_IN]
-    found = [Listing(kind, namespace)]
-    if kind == kinds.EVENT and namespace != _EVENTS_OF_NODES_IN:
-        found.append(Listing(kind, _EVENTS_OF_NODES_IN, fields="involvedObject.kind=Node"))
+        return [Listing(kind, lease_namespace) for lease_namespace in _LEASE_NAMESPACES]
+    requests = [Listing(kind, namespace)]
+    if kind == kinds.EVENT and namespace != _NODE_EVENT_NAMESPACE:
+        requests.append(Listing(kind, _NODE_EVENT_NAMESPACE, fields="involvedObject.kind=Node"))
     if system and namespace != SYSTEM and kind in (kinds.POD, kinds.DEPLOYMENT):
-        found.append(Listing(kind, SYSTEM, labels=_DNS))
+        requests.append(Listing(kind, SYSTEM, labels=_DNS))
         if kind == kinds.POD:
-            found.append(Listing(kind, SYSTEM, labels=_CONTROL_PLANE))
-    return found
+            requests.append(Listing(kind, SYSTEM, labels=_CONTROL_PLANE))
+    return requests
 
 
 def of_nodes(found: Sequence[Object], namespace: str | None) -> list[Listing]:
-    """kube-proxy and the network plugin on the nodes of these pods, first where pods are not ready."""
+    """Return list requests for kube-proxy and CNI pods on these pods' nodes, nodes with unready pods first."""
     if namespace in (None, SYSTEM):
         return []
-    here = [p for p in found if fields.namespace(p) == namespace]
-    names = dict.fromkeys(fields.text(p, "spec", "nodeName") for p in sorted(here, key=pods.ready))
+    local_pods = [p for p in found if fields.namespace(p) == namespace]
+    names = dict.fromkeys(fields.text(p, "spec", "nodeName") for p in sorted(local_pods, key=pods.ready))
     return [
-        Listing(kinds.POD, SYSTEM, _OF_EACH_NODE, f"spec.nodeName={name}") for name in [n for n in names if n][:_NODES]
+        Listing(kinds.POD, SYSTEM, _NODE_NETWORKING, f"spec.nodeName={name}")
+        for name in [n for n in names if n][:_MAX_NODES]
     ]
 
 
 def fewest_first(custom: Sequence[Kind]) -> list[Kind]:
-    """In the order in which they are worth a list: those of a tool with few kinds come first.
+    """Sort custom kinds so that API groups with few kinds come first.
 
-    Who has hundreds mirrors the API of a cloud, a kind for each of its resources.
+    A group with hundreds of kinds usually mirrors a cloud API and is less useful for diagnosis.
     """
     count = Counter(kind.group for kind in custom)
     return sorted(custom, key=lambda kind: (count[kind.group], not kind.namespaced, kind.resource))

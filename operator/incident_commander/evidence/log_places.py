@@ -1,4 +1,4 @@
-"""Which logs are worth the calls: those of sick pods first."""
+"""Select the container logs to fetch, unhealthy pods first."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from incident_commander.evidence.scope import Limits
 from incident_commander.evidence.topology import Topology
 from incident_commander.ports import LogPlace, Object
 
-_SERVING = 3
-"""Of ready pods one alone may fail its requests."""
-_MIGRATIONS = 2
+_MAX_READY_PODS = 3
+"""Several ready pods are read, because only one of them may be failing requests."""
+_MAX_MIGRATIONS = 2
 
 
 def worth_reading(
@@ -28,50 +28,59 @@ def worth_reading(
     namespace: str | None = None,
     called: Sequence[Object] = (),
 ) -> tuple[list[LogPlace], list[str]]:
-    """Logs in the order of their worth, and what was left out.
+    """Return the logs to fetch in priority order, and gap messages for skipped pods.
 
-    Of sick pods, the target's (``own``) first, and of one that is well, to compare with, or of some where all are; of
-    who is to bring the node or the volume that they wait for; of those ``called`` by the target, which may fail and be
-    ready; of the last migrations. Where no pod of the target is sick, or there is none (``targeted`` False), the
-    trouble may be anybody's: also of one healthy pod of each controller of the ``namespace``, or on the node that is
-    the target, and of ingress controllers.
+    The order is: the target's (``own``) unhealthy pods; one healthy pod for comparison, or several if all are healthy;
+    other unhealthy pods; platform controllers that pending pods wait for; dependencies (``called``), which can fail
+    while ready; recent migrations.
+
+    If no target pod is unhealthy or there is no target, the fault could be anywhere. One healthy pod per controller in
+    the ``namespace`` or on the target node is then added, followed by ingress controllers.
     """
     names = {(fields.namespace(p), fields.name(p)) for p in own}
-    sick = sorted((p for p in own if _sickness(p)), key=_sickness, reverse=True)
-    well = [p for p in own if not _sickness(p) and pods.phase(p) == "Running"]
-    others = [p for p in everything if (fields.namespace(p), fields.name(p)) not in names and _sickness(p)]
-    others.sort(key=_sickness, reverse=True)
-    chosen = sick[: limits.sick_pods] + well[: 1 if sick else _SERVING] + others[: limits.other_pods]
+    unhealthy = sorted((p for p in own if _failure_score(p)), key=_failure_score, reverse=True)
+    healthy = [p for p in own if not _failure_score(p) and pods.phase(p) == "Running"]
+    others = [p for p in everything if (fields.namespace(p), fields.name(p)) not in names and _failure_score(p)]
+    others.sort(key=_failure_score, reverse=True)
+    chosen = (
+        unhealthy[: limits.sick_pods] + healthy[: 1 if unhealthy else _MAX_READY_PODS] + others[: limits.other_pods]
+    )
     if targeted and waits_for_platform(own):
-        chosen += _one_of_each([p for p in everything if is_of_platform(p) and p not in chosen])[: limits.other_pods]
-    serving = _one_of_each([p for p in called if not _sickness(p) and pods.phase(p) == "Running" and p not in chosen])
+        chosen += _one_per_controller([p for p in everything if is_of_platform(p) and p not in chosen])[
+            : limits.other_pods
+        ]
+    serving = _one_per_controller(
+        [p for p in called if not _failure_score(p) and pods.phase(p) == "Running" and p not in chosen]
+    )
     chosen += serving[: limits.other_pods]
-    ended = (
+    migrations = (
         p for p in everything if fields.namespace(p) == namespace and pods.phase(p) == "Succeeded" and migrators(p)
     )
-    chosen += sorted(ended, key=lambda p: fields.text(p, "metadata", "creationTimestamp"))[-_MIGRATIONS:]
-    left_out = []
-    if len(sick) > limits.sick_pods:
-        left_out.append(f"{limits.sick_pods} of {len(sick)} sick pods of the target were read")
-    if not sick:
-        here = [*own, *(p for p in everything if namespace is None or fields.namespace(p) == namespace)]
-        running = _one_of_each([p for p in (*chosen, *here) if not _sickness(p) and pods.phase(p) == "Running"])
+    chosen += sorted(migrations, key=lambda p: fields.text(p, "metadata", "creationTimestamp"))[-_MAX_MIGRATIONS:]
+    gaps = []
+    if len(unhealthy) > limits.sick_pods:
+        gaps.append(f"{limits.sick_pods} of {len(unhealthy)} unhealthy pods of the target were read")
+    if not unhealthy:
+        local_pods = [*own, *(p for p in everything if namespace is None or fields.namespace(p) == namespace)]
+        running = _one_per_controller(
+            [p for p in (*chosen, *local_pods) if not _failure_score(p) and pods.phase(p) == "Running"]
+        )
         chosen += [p for p in running if p not in chosen][: limits.well_pods]
         chosen += [p for p in entrances.serving(everything, namespace) if p not in chosen]
     if not targeted and len(others) > limits.other_pods:
-        left_out.append(f"{limits.other_pods} of {len(others)} sick pods were read")
+        gaps.append(f"{limits.other_pods} of {len(others)} unhealthy pods were read")
     return [
         LogPlace(fields.namespace(pod), fields.name(pod), c.name, previous)
         for pod in chosen
         for c in pods.containers(pod)
-        for previous in _readable(c)
-    ], left_out
+        for previous in _available_logs(c)
+    ], gaps
 
 
 def called_by(own: Sequence[Object], objects: Objects) -> list[Object]:
-    """The pods of those whose addresses these pods were given, and of whom those call in turn: the nearest first.
+    """Return the pods that ``own`` pods call, directly or transitively, nearest first.
 
-    Then those of StatefulSets beside them: the address of a store often stands in a Secret, which is not read.
+    StatefulSet pods in the same namespace follow, since database addresses are often in Secrets, which are not read.
     """
     if not own:
         return []
@@ -81,34 +90,36 @@ def called_by(own: Sequence[Object], objects: Objects) -> list[Object]:
     first = len(reached)
     for caller in reached:
         reached += {link.cause: None for link in links if link.effect == caller and link.cause not in reached}
-    places = {fields.namespace(pod) for pod in own}
-    stores = (reference(one) for one in objects.get(kinds.STATEFUL_SET.resource, ()) if fields.namespace(one) in places)
-    reached += [ref for ref in stores if ref not in reached]
+    namespaces = {fields.namespace(pod) for pod in own}
+    stateful_sets = (
+        reference(obj) for obj in objects.get(kinds.STATEFUL_SET.resource, ()) if fields.namespace(obj) in namespaces
+    )
+    reached += [ref for ref in stateful_sets if ref not in reached]
     tops = [(reference(topology.top(pod)), pod) for pod in objects.get(kinds.POD.resource, ())]
     return [pod for ref in reached[first:] for top, pod in tops if top == ref]
 
 
-def _one_of_each(running: Sequence[Object]) -> list[Object]:
-    """One pod of each controller."""
-    found: dict[str, Object] = {}
+def _one_per_controller(running: Sequence[Object]) -> list[Object]:
+    """Return one pod per controller."""
+    by_owner: dict[str, Object] = {}
     for pod in running:
         owner = controller(pod)
-        found.setdefault(owner.name if owner is not None else fields.name(pod), pod)
-    return list(found.values())
+        by_owner.setdefault(owner.name if owner is not None else fields.name(pod), pod)
+    return list(by_owner.values())
 
 
-def _sickness(pod: Object) -> int:
-    """0 for a pod that is well; higher the more there is to read in its logs."""
+def _failure_score(pod: Object) -> int:
+    """Score how likely a pod's logs are to explain a failure; 0 for a healthy pod."""
     if pods.phase(pod) == "Succeeded" or pods.terminating(pod):
         return 0
-    found = pods.troubles(pod)
+    problems = pods.troubles(pod)
     restarts = sum(c.restarts for c in pods.containers(pod))
-    crashed = any(t.exit_code not in (None, 0) for t in found)
-    return 4 * crashed + 2 * bool(found) + (restarts > 0) + (not pods.ready(pod))
+    crashed = any(t.exit_code not in (None, 0) for t in problems)
+    return 4 * crashed + 2 * bool(problems) + (restarts > 0) + (not pods.ready(pod))
 
 
-def _readable(container: pods.Container) -> tuple[bool, ...]:
-    """Which logs exist: the current one once it has started, the previous one after a restart."""
+def _available_logs(container: pods.Container) -> tuple[bool, ...]:
+    """Return the ``previous`` flag of each available log: current once started, previous after a restart."""
     ended = container.termination()
     if not container.running and ended is None:
         return ()

@@ -1,4 +1,4 @@
-"""Logs as evidence: the ends of a live cluster's, a recording's from beginning to end. What was not read is a gap."""
+"""Read log tails from a live cluster or whole logs from a recording, reporting unread parts as gaps."""
 
 from __future__ import annotations
 
@@ -18,67 +18,69 @@ from incident_commander.evidence.request_budget import Calls
 from incident_commander.evidence.scope import Limits
 from incident_commander.ports import Cluster, LogPlace, Recording
 
-_LEAST = 8192
-"""Bytes that are kept of any log."""
-_OVERHEAD = 100
-"""Bytes that a line takes in memory beside its text."""
-_LONG = f"lines longer than {MAX_LINE:,} characters; what follows was not read"
+_MIN_RETAINED_BYTES = 8192
+"""Minimum retention budget per log."""
+_LINE_OVERHEAD_BYTES = 100
+"""Memory used per line in addition to its text."""
+_TRUNCATED_MESSAGE = f"lines longer than {MAX_LINE:,} characters were truncated"
 
 
 async def live_logs(
     places: Sequence[LogPlace], *, cluster: Cluster, calls: Calls, limits: Limits, gaps: Gaps
 ) -> list[Log]:
-    """The end of each log."""
+    """Fetch the tail of each log concurrently."""
 
-    async def ask(place: LogPlace) -> str | None:
-        where, most = (place.namespace, place.pod, place.container), (limits.log_lines, limits.log_bytes)
+    async def fetch(source: LogPlace) -> str | None:
+        where, caps = (source.namespace, source.pod, source.container), (limits.log_lines, limits.log_bytes)
         try:
-            return await cluster.logs(*where, previous=place.previous, tail_lines=most[0], limit_bytes=most[1])
+            return await cluster.logs(*where, previous=source.previous, tail_lines=caps[0], limit_bytes=caps[1])
         except LogsUnavailable as error:
             if nothing_written(str(error)):
                 return None
             raise LogsUnavailable(in_words(str(error))) from error
 
-    async def read(place: LogPlace) -> Log | None:
-        text = await calls.ask(named(place), lambda: ask(place))
-        if text is None or _is_refusal(text, named(place), gaps):
+    async def read(source: LogPlace) -> Log | None:
+        text = await calls.ask(named(source), lambda: fetch(source))
+        if text is None or _is_kubelet_error(text, named(source), gaps):
             return None
-        return _of_end(place, text, limits, gaps)
+        return _parse_tail(source, text, limits, gaps)
 
-    answers = await asyncio.gather(*(read(place) for place in places))
-    return [log for log in answers if log is not None]
+    logs = await asyncio.gather(*(read(source) for source in places))
+    return [log for log in logs if log is not None]
 
 
-_REFUSAL = re.compile(
+_KUBELET_ERROR = re.compile(
     r"(?:unable to retrieve container logs for |failed to try resolving symlinks in path )[^\n]{1,1000}\n?"
 )
 
 
-def _is_refusal(text: str, name: str, gaps: Gaps) -> bool:
-    """The kubelet answers a request for a log that is gone with its own words, as if they were the log."""
-    if gone := _REFUSAL.fullmatch(text) is not None:
-        gaps.add("the kubelet has it no more", name)
+def _is_kubelet_error(text: str, name: str, gaps: Gaps) -> bool:
+    """Record a gap and return True if the text is the kubelet's error for a deleted log, sent as log content."""
+    if gone := _KUBELET_ERROR.fullmatch(text) is not None:
+        gaps.add("no longer available from the kubelet", name)
     return gone
 
 
-def _of_end(place: LogPlace, text: str, limits: Limits, gaps: Gaps) -> Log:
-    """The API server does not tell whether there are older lines: a log that fills the bound is taken for longer."""
-    whole = text.rstrip("\n").count("\n") + 1 < limits.log_lines
-    if not whole:
-        gaps.add(f"the last {limits.log_lines:,} lines were read; what stands before is not seen", named(place))
+def _parse_tail(source: LogPlace, text: str, limits: Limits, gaps: Gaps) -> Log:
+    """Build a Log from a fetched tail. The API does not report truncation, so reaching a limit is taken as such."""
+    complete = text.rstrip("\n").count("\n") + 1 < limits.log_lines
+    if not complete:
+        gaps.add(f"only the last {limits.log_lines:,} lines were read", named(source))
     elif len(text.encode("utf-8", "replace")) >= limits.log_bytes:
-        whole, text = False, text.partition("\n")[2] or text
-        gaps.add(f"the last {limits.log_bytes:,} bytes were read; what stands before is not seen", named(place))
+        complete, text = False, text.partition("\n")[2] or text
+        gaps.add(f"only the last {limits.log_bytes:,} bytes were read", named(source))
     lines = numbered_lines(text, limits.log_lines)
     if long := sum(len(line) == MAX_LINE for _, line in lines):
-        gaps.add(_LONG, f"{named(place)} ({long:,} lines)")
-    numbers = tuple(number for number, _ in lines) if whole else ()
-    return Log(place.namespace, place.pod, place.container, place.previous, tuple(line for _, line in lines), numbers)
+        gaps.add(_TRUNCATED_MESSAGE, f"{named(source)} ({long:,} lines)")
+    numbers = tuple(number for number, _ in lines) if complete else ()
+    return Log(
+        source.namespace, source.pod, source.container, source.previous, tuple(line for _, line in lines), numbers
+    )
 
 
 @dataclass(slots=True)
-class _Left:
-    """Of the bounds, for the logs that are still to be read. Each gets its share, and leaves what it does not need."""
+class _Budget:
+    """The byte budget for the remaining logs. Each gets an equal part and passes on what it does not use."""
 
     logs: int
     read: int
@@ -89,62 +91,68 @@ class _Left:
 
 
 def recorded_logs(recording: Recording, *, calls: Calls, limits: Limits, gaps: Gaps) -> list[Log]:
-    """All logs of a recording, each from its beginning as far as bytes and time go."""
-    sizes = {place: _size(recording, place, gaps) for place in recording.log_places()}
-    waiting = sorted((size, n, place) for n, (place, size) in enumerate(sizes.items()) if size is not None)
-    left = _Left(len(waiting), limits.log_files_bytes, limits.logs_kept_bytes)
-    found: dict[LogPlace, Log] = {}
-    for size, _, place in waiting:
+    """Read every log in a recording from its start, within the byte and time limits."""
+    sizes = {source: _read_size(recording, source, gaps) for source in recording.log_places()}
+    waiting = sorted((size, n, source) for n, (source, size) in enumerate(sizes.items()) if size is not None)
+    budget = _Budget(len(waiting), limits.log_files_bytes, limits.logs_kept_bytes)
+    logs: dict[LogPlace, Log] = {}
+    for size, _, source in waiting:
         try:
-            log = _recorded(recording, place, size, left, calls, limits, gaps)
-            if not _is_refusal("\n".join(log.lines[:2]), named(place), gaps):
-                found[place] = log
+            log = _recorded(recording, source, size, budget, calls, limits, gaps)
+            if not _is_kubelet_error("\n".join(log.lines[:2]), named(source), gaps):
+                logs[source] = log
         except (LogsUnavailable, OSError) as error:
-            gaps.add(str(error), named(place))
-        left.logs -= 1
-    return [found[place] for place in sizes if place in found]
+            gaps.add(str(error), named(source))
+        budget.logs -= 1
+    return [logs[source] for source in sizes if source in logs]
 
 
-def _size(recording: Recording, place: LogPlace, gaps: Gaps) -> int | None:
+def _read_size(recording: Recording, source: LogPlace, gaps: Gaps) -> int | None:
     try:
-        with recording.log(place) as file:
+        with recording.log(source) as file:
             return file.seek(0, os.SEEK_END)
     except (LogsUnavailable, OSError) as error:
-        gaps.add(str(error), named(place))
+        gaps.add(str(error), named(source))
         return None
 
 
 def _recorded(
-    recording: Recording, place: LogPlace, size: int, left: _Left, calls: Calls, limits: Limits, gaps: Gaps
+    recording: Recording, source: LogPlace, size: int, budget: _Budget, calls: Calls, limits: Limits, gaps: Gaps
 ) -> Log:
-    most = min(limits.log_file_bytes, left.share(left.read))
-    kept = max(_LEAST, left.share(left.kept))
-    room = Room(min(limits.log_lines, kept // (2 * _OVERHEAD)), min(limits.log_bytes, kept * 2 // 3))
-    share = calls.seconds_left() / max(1, left.logs)
-    ends = calls.seconds_left() - share
-    with recording.log(place) as file:
-        found = excerpt(sampled(file, size, max_bytes=most, in_time=lambda: calls.seconds_left() > ends), room)
-    left.read -= min(size, most)
-    left.kept -= sum(map(len, found.lines)) + _OVERHEAD * len(found.lines)
-    _tell(place, size, found, gaps)
-    return Log(place.namespace, place.pod, place.container, place.previous, found.lines, found.numbers)
+    max_read = min(limits.log_file_bytes, budget.share(budget.read))
+    max_retained = max(_MIN_RETAINED_BYTES, budget.share(budget.kept))
+    size_limit = Room(
+        min(limits.log_lines, max_retained // (2 * _LINE_OVERHEAD_BYTES)), min(limits.log_bytes, max_retained * 2 // 3)
+    )
+    seconds = calls.seconds_left() / max(1, budget.logs)
+    reserved_seconds = calls.seconds_left() - seconds
+    with recording.log(source) as file:
+        result = excerpt(
+            sampled(file, size, max_bytes=max_read, in_time=lambda: calls.seconds_left() > reserved_seconds), size_limit
+        )
+    budget.read -= min(size, max_read)
+    budget.kept -= sum(map(len, result.lines)) + _LINE_OVERHEAD_BYTES * len(result.lines)
+    _report_gaps(source, size, result, gaps)
+    return Log(source.namespace, source.pod, source.container, source.previous, result.lines, result.numbers)
 
 
-def _tell(place: LogPlace, size: int, found: Excerpt, gaps: Gaps) -> None:
-    name = named(place)
-    if found.skipped_bytes:
-        read = size - found.skipped_bytes
-        why = "the start, the end and samples of what lies between were read; the rest is not seen"
-        gaps.add(why, f"{name} ({read:,} of {size:,} bytes)")
-    if found.left_out:
-        why = "only counted; the start, the first record of each kind and the end were read line by line"
-        gaps.add(why, f"{name} ({found.left_out:,} of {found.total:,} lines)")
-    if found.binary:
-        gaps.add("not text in UTF-8, so it was not interpreted", f"{name} ({found.binary:,} of {found.total:,} lines)")
-    if found.cut:
-        gaps.add(_LONG, f"{name} ({found.cut:,} lines)")
+def _report_gaps(source: LogPlace, size: int, result: Excerpt, gaps: Gaps) -> None:
+    name = named(source)
+    if result.skipped_bytes:
+        read = size - result.skipped_bytes
+        reason = "only the start, the end and samples in between were read"
+        gaps.add(reason, f"{name} ({read:,} of {size:,} bytes)")
+    if result.left_out:
+        reason = "counted but not analysed; only the start, the end and the first record of each pattern were analysed"
+        gaps.add(reason, f"{name} ({result.left_out:,} of {result.total:,} lines)")
+    if result.binary:
+        gaps.add(
+            "skipped because the content is not UTF-8 text", f"{name} ({result.binary:,} of {result.total:,} lines)"
+        )
+    if result.cut:
+        gaps.add(_TRUNCATED_MESSAGE, f"{name} ({result.cut:,} lines)")
 
 
 def named(place: LogPlace) -> str:
-    """As gaps name a log."""
+    """Return the name of a log for use in gap messages."""
     return f"log of {place.namespace}/{place.pod}/{place.container}{' (previous)' if place.previous else ''}"

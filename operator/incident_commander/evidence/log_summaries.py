@@ -1,6 +1,6 @@
-"""Logs of which somebody kept a summary only: for each kind of complaint, how often it was made, and a sample.
+"""Reconstruct logs from saved summaries that hold a count and a sample per error pattern.
 
-Such as ``{"patterns": [{"count": 11, "sample": "..."}]}``, in a note that is named after a workload.
+A summary is a note named after a workload, such as ``{"patterns": [{"count": 11, "sample": "..."}]}``.
 """
 
 from __future__ import annotations
@@ -14,33 +14,33 @@ from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.lines import clean_lines
 from incident_commander.ports import Object
 
-_PATTERNS, _TIMES, _LINES = 60, 12, 40
-"""That are read of one summary; that one sample is repeated; lines of a sample."""
-_MUCH = 0.03
-"""Of the whole log: what is said less often may be everyday life, or long over."""
+_MAX_PATTERNS, _MAX_REPEATS, _MAX_SAMPLE_LINES = 60, 12, 40
+"""Limits on patterns per summary, repeats per sample and lines per sample."""
+_MIN_RATIO = 0.03
+"""Patterns below this fraction of the log may be background noise or long resolved."""
 
 
 def summarised_logs(notes: Mapping[str, str], everything: Sequence[Object], read: Iterable[Log]) -> list[Log]:
-    """One log for each kind of complaint: when others were made, a summary does not tell.
+    """Return a separate log per error pattern, since a summary does not record their order.
 
-    Where a log of the workload was read, it says more.
+    A summary is skipped if the pod's real log was read.
     """
-    heard = {log.pod for log in read}
-    found: list[Log] = []
+    pods_with_logs = {log.pod for log in read}
+    logs: list[Log] = []
     for name, text in notes.items():
-        patterns = list(_patterns(text))
+        patterns = list(_parse_patterns(text))
         pod = next(_pods_of(name.rsplit(".", 1)[-1], everything), None) if patterns else None
-        if pod is None or fields.name(pod) in heard:
+        if pod is None or fields.name(pod) in pods_with_logs:
             continue
         container = next(iter(pods.containers(pod)), None)
-        for count, sample in patterns[:_PATTERNS]:
-            lines = clean_lines(sample, _LINES) * min(count, _TIMES)
+        for count, sample in patterns[:_MAX_PATTERNS]:
+            lines = clean_lines(sample, _MAX_SAMPLE_LINES) * min(count, _MAX_REPEATS)
             where = (fields.namespace(pod), fields.name(pod), container.name if container is not None else "")
-            found.append(Log(*where, previous=False, lines=lines, sampled=True))
-    return found
+            logs.append(Log(*where, previous=False, lines=lines, sampled=True))
+    return logs
 
 
-def _patterns(text: str) -> Iterator[tuple[int, str]]:
+def _parse_patterns(text: str) -> Iterator[tuple[int, str]]:
     if '"patterns"' not in text:
         return
     try:
@@ -52,17 +52,19 @@ def _patterns(text: str) -> Iterator[tuple[int, str]]:
     total = fields.integer(summary, "total_log_count") or 0
     for pattern in fields.items(summary, "patterns"):
         count, sample = fields.integer(pattern, "count"), fields.text(pattern, "sample")
-        if sample and count is not None and count > 0 and count >= _MUCH * total:
+        if sample and count is not None and count > 0 and count >= _MIN_RATIO * total:
             yield count, sample
 
 
-def _pods_of(workload: str, everything: Sequence[Object]) -> Iterator[Object]:
-    """Its pods, the newest first: named after it, with the suffixes of their controllers."""
-    named = [p for p in everything if _base(p) == workload and pods.phase(p) != "Succeeded"]
-    yield from sorted(named, key=lambda p: fields.text(p, "metadata", "creationTimestamp"), reverse=True)
+def _pods_of(workload: str, all_pods: Sequence[Object]) -> Iterator[Object]:
+    """Yield a workload's pods, matched by name, newest first."""
+    matching = [p for p in all_pods if _workload_name(p) == workload and pods.phase(p) != "Succeeded"]
+    yield from sorted(matching, key=lambda p: fields.text(p, "metadata", "creationTimestamp"), reverse=True)
 
 
-def _base(pod: Object) -> str:
+def _workload_name(pod: Object) -> str:
     owner = next(iter(fields.items(pod, "metadata", "ownerReferences")), {})
-    above = fields.text(owner, "name")
-    return above.rpartition("-")[0] if fields.text(owner, "kind") == "ReplicaSet" else above or fields.name(pod)
+    owner_name = fields.text(owner, "name")
+    return (
+        owner_name.rpartition("-")[0] if fields.text(owner, "kind") == "ReplicaSet" else owner_name or fields.name(pod)
+    )

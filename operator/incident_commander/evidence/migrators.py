@@ -1,4 +1,4 @@
-"""Containers that are there to migrate data, by what they are called and what they run."""
+"""Recognise data migration containers by name, image and command."""
 
 from __future__ import annotations
 
@@ -13,24 +13,27 @@ _MIGRATES = re.compile(
 
 
 def migrators(pod: Object) -> list[pods.Container]:
-    """Those that have ended well: init containers, or all of a pod that has succeeded, which may be named for it."""
+    """Return a pod's successfully completed migration containers.
+
+    Only init containers qualify unless the pod has succeeded, in which case the pod's name is also matched.
+    """
     done = pods.phase(pod) == "Succeeded"
-    called = fields.name(pod) if done else ""
+    pod_name = fields.name(pod) if done else ""
     return [
         container
         for container in pods.containers(pod)
         if (done or container.init)
         and fields.integer(container.status, "state", "terminated", "exitCode") == 0
-        and _MIGRATES.search(" ".join((called, container.name, *_runs(container.spec))))
+        and _MIGRATES.search(" ".join((pod_name, container.name, *_image_and_command(container.spec))))
     ]
 
 
 def migrates(job: Object) -> bool:
-    """Whether a Job is there for it."""
+    """Return True if a Job's name or containers indicate a data migration."""
     containers = pods.all_containers(fields.mapping(job, "spec", "template", "spec"))
-    words = (word for spec in containers for word in (fields.text(spec, "name"), *_runs(spec)))
+    words = (word for spec in containers for word in (fields.text(spec, "name"), *_image_and_command(spec)))
     return _MIGRATES.search(" ".join((fields.name(job), *words))) is not None
 
 
-def _runs(spec: Object) -> list[str]:
+def _image_and_command(spec: Object) -> list[str]:
     return [fields.text(spec, "image"), *fields.words(spec, "command"), *fields.words(spec, "args")]

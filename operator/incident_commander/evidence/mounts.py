@@ -1,4 +1,4 @@
-"""Which ConfigMaps and Secrets a pod reads, and whether it notices a change of theirs."""
+"""Find the ConfigMaps and Secrets that a pod reads, and whether updates reach it without a restart."""
 
 from __future__ import annotations
 
@@ -22,40 +22,40 @@ _FIELDS = (("secret", kinds.SECRET), ("configMap", kinds.CONFIG_MAP))
 
 @dataclass(frozen=True, slots=True)
 class Use:
-    """One place at which a pod names a ConfigMap or a Secret."""
+    """A reference from a pod to a ConfigMap or Secret."""
 
     kind: Kind
     name: str
     path: str
-    """Of the name, from the container or the volume."""
+    """Field path of the name, relative to the container or volume."""
     reference: Object
-    """Where the name stands, with ``key``, ``items`` and ``optional``."""
+    """The reference object, including ``key``, ``items`` and ``optional``."""
     variable: str = ""
-    """The name of the variable, or what those of ``envFrom`` begin with."""
+    """The environment variable's name, or the ``envFrom`` prefix."""
 
     @property
     def needed(self) -> bool:
-        """Whether the pod does not start without it."""
+        """Whether the reference is required for the pod to start."""
         return not fields.flag(self.reference, "optional")
 
 
 def of_environment(container: Mapping[str, Any]) -> Iterator[Use]:
-    """In the order in which they are read: ``envFrom``, then ``env``."""
+    """Yield a container's ConfigMap and Secret references in evaluation order: ``envFrom``, then ``env``."""
     for n, source in enumerate(fields.items(container, "envFrom")):
-        yield from _uses(source, f"envFrom[{n}].", "Ref", fields.text(source, "prefix"))
-    for n, one in enumerate(fields.items(container, "env")):
-        if taken := fields.mapping(one, "valueFrom"):
-            yield from _uses(taken, f"env[{n}].valueFrom.", "KeyRef", fields.text(one, "name"))
+        yield from _find_references(source, f"envFrom[{n}].", "Ref", fields.text(source, "prefix"))
+    for n, variable in enumerate(fields.items(container, "env")):
+        if value_from := fields.mapping(variable, "valueFrom"):
+            yield from _find_references(value_from, f"env[{n}].valueFrom.", "KeyRef", fields.text(variable, "name"))
 
 
 def of_volume(volume: Mapping[str, Any]) -> Iterator[Use]:
-    """What its files are made of."""
-    yield from _uses(volume, "")
+    """Yield a volume's ConfigMap and Secret references, including projected sources."""
+    yield from _find_references(volume, "")
     for n, source in enumerate(fields.items(volume, "projected", "sources")):
-        yield from _uses(source, f"projected.sources[{n}].")
+        yield from _find_references(source, f"projected.sources[{n}].")
 
 
-def _uses(holder: Mapping[str, Any], path: str, ending: str = "", variable: str = "") -> Iterator[Use]:
+def _find_references(holder: Mapping[str, Any], path: str, ending: str = "", variable: str = "") -> Iterator[Use]:
     for field, kind in _FIELDS:
         reference = fields.mapping(holder, field + ending)
         key = "secretName" if "secretName" in reference else "name"
@@ -64,17 +64,19 @@ def _uses(holder: Mapping[str, Any], path: str, ending: str = "", variable: str 
 
 
 def read_by(spec: Mapping[str, Any]) -> dict[Source, bool]:
-    """By a pod's spec; True for what is read only when a container starts: as environment, or as ``subPath``.
+    """Map each ConfigMap and Secret in a pod spec to whether it is read only at startup (env or ``subPath``).
 
     Source: https://kubernetes.io/docs/concepts/configuration/configmap/#mounted-configmaps-are-updated-automatically
     """
     containers = all_containers(spec)
-    parts = {fields.text(m, "name") for c in containers for m in fields.items(c, "volumeMounts") if _is_sub_path(m)}
-    found: dict[Source, bool] = {}
+    sub_paths = {fields.text(m, "name") for c in containers for m in fields.items(c, "volumeMounts") if _is_sub_path(m)}
+    sources: dict[Source, bool] = {}
     for volume in fields.items(spec, "volumes"):
         for use in of_volume(volume):
-            found[use.kind, use.name] = found.get((use.kind, use.name), False) or fields.text(volume, "name") in parts
-    return found | {(use.kind, use.name): True for container in containers for use in of_environment(container)}
+            sources[use.kind, use.name] = (
+                sources.get((use.kind, use.name), False) or fields.text(volume, "name") in sub_paths
+            )
+    return sources | {(use.kind, use.name): True for container in containers for use in of_environment(container)}
 
 
 def pod_spec(obj: Object) -> dict[str, Any]:
@@ -105,7 +107,7 @@ def _is_sub_path(mount: Mapping[str, Any]) -> bool:
 
 
 def readers(config_map: Object, objects: Objects) -> list[Object]:
-    """The workloads among the given objects whose pods read the ConfigMap."""
+    """Return the workloads whose pods read the ConfigMap."""
     source = (kinds.CONFIG_MAP, fields.name(config_map))
     return [
         kind.body(**workload)

@@ -1,6 +1,6 @@
-"""Who owns what: up to the top controller, down to the pods, and along the revisions of a workload.
+"""Follow owner references up to the top-level controller and down to pods.
 
-Owners are matched by UID; where either side carries none (hand-made bundles), by kind and name.
+Owners are matched by UID, or by kind and name if either side has no UID (synthetic bundles).
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ MAX_CLIMB = 6
 """Longest chain of owners that is followed (Pod, Job, CronJob and a few custom controllers)."""
 
 TEAM_KEYS = (f"{GROUP}/service-owner", "team", "owner", "squad")
-"""Labels and annotations under which people say whose a workload is."""
+"""Label and annotation keys that name a workload's owning team."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,13 +35,13 @@ class Owner:
 
 
 def teams(obj: Object) -> list[str]:
-    """Which people an object says that it belongs to."""
-    marks = {**fields.strings(obj, "metadata", "annotations"), **fields.strings(obj, "metadata", "labels")}
-    return [marks[key] for key in TEAM_KEYS if marks.get(key)]
+    """Return the owning teams named in an object's labels and annotations."""
+    metadata = {**fields.strings(obj, "metadata", "annotations"), **fields.strings(obj, "metadata", "labels")}
+    return [metadata[key] for key in TEAM_KEYS if metadata.get(key)]
 
 
 def controller(obj: Object) -> Owner | None:
-    """The owner that controls the object, or None."""
+    """Return the object's controller reference, or None."""
     for ref in fields.items(obj, "metadata", "ownerReferences"):
         if fields.flag(ref, "controller"):
             return Owner(*(fields.text(ref, key) for key in ("apiVersion", "kind", "name", "uid")))
@@ -49,14 +49,14 @@ def controller(obj: Object) -> Owner | None:
 
 
 def custom_owner(obj: Object) -> tuple[Owner, Kind] | None:
-    """The controller and its kind, where that is one that somebody else brought."""
+    """Return the object's controller and its kind if it is a custom resource, otherwise None."""
     ref = controller(obj)
     kind = kinds.custom_kind(ref.api_version, ref.kind) if ref is not None else None
     return (ref, kind) if ref is not None and kind is not None else None
 
 
 def owns(owner: Object, obj: Object) -> bool:
-    """Whether ``owner`` is the controller of ``obj``."""
+    """Return True if ``owner`` is the controller of ``obj``."""
     ref = controller(obj)
     if ref is None or ref.kind != fields.text(owner, "kind") or ref.name != fields.name(owner):
         return False
@@ -67,7 +67,7 @@ def owns(owner: Object, obj: Object) -> bool:
 
 
 def find_owner(obj: Object, objects: Objects) -> Object | None:
-    """The controller of the object among the given objects, or None."""
+    """Return the object's controller from ``objects``, or None."""
     ref = controller(obj)
     kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
     if kind is None:
@@ -76,34 +76,33 @@ def find_owner(obj: Object, objects: Objects) -> Object | None:
 
 
 def chain(obj: Object, objects: Objects) -> list[Object]:
-    """The object, its controller, the controller of that, ... as far as they were given."""
-    found = [obj]
-    while len(found) <= MAX_CLIMB and (owner := find_owner(found[-1], objects)) is not None:
-        found.append(owner)
-    return found
+    """Return the object followed by its chain of controllers, as far as ``objects`` contains them."""
+    lineage = [obj]
+    while len(lineage) <= MAX_CLIMB and (owner := find_owner(lineage[-1], objects)) is not None:
+        lineage.append(owner)
+    return lineage
 
 
 def pods_of(obj: Object, objects: Objects) -> list[Object]:
-    """The pods that an object stands for.
+    """Return the pods associated with an object.
 
-    Workloads: those they control. Service: those it selects. Node: those on it. Claim: those that mount it.
-    HPA: those of its scale target. Anything else: none.
+    These are the pods that a workload controls, a Service selects, a node runs or an HPA scales, or that mount a PVC.
     """
     kind, pods = fields.text(obj, "kind"), objects.get(kinds.POD.resource, ())
     if kind == "Pod":
-        return [p for p in pods if _same(p, obj)]
+        return [p for p in pods if _has_same_name(p, obj)]
     if kind == "Service":
-        return _selected(obj, pods)
+        return _select_service_pods(obj, pods)
     if kind == "Node":
         return [p for p in pods if fields.text(p, "spec", "nodeName") == fields.name(obj)]
     if kind == "PersistentVolumeClaim":
-        here = (p for p in pods if fields.namespace(p) == fields.namespace(obj))
-        return [p for p in here if fields.name(obj) in claims_of(p)]
+        local_pods = (p for p in pods if fields.namespace(p) == fields.namespace(obj))
+        return [p for p in local_pods if fields.name(obj) in claims_of(p)]
     if kind == "HorizontalPodAutoscaler":
         target = scale_target(obj, objects)
         return pods_of(target, objects) if target is not None else []
     if kind == "Deployment":
-        return _of_deployment(obj, pods, objects)
+        return _find_deployment_pods(obj, pods, objects)
     if kind == "CronJob":
         jobs = {fields.name(j): j for j in objects.get(kinds.JOB.resource, ()) if owns(obj, j)}
         owned = ((jobs.get(ref.name) if (ref := controller(p)) is not None else None, p) for p in pods)
@@ -112,13 +111,13 @@ def pods_of(obj: Object, objects: Objects) -> list[Object]:
 
 
 def claims_of(pod: Object) -> list[str]:
-    """Names of the claims that a pod mounts."""
+    """Return the names of the PVCs that a pod mounts."""
     volumes = fields.items(pod, "spec", "volumes")
     return [c for v in volumes if (c := fields.text(v, "persistentVolumeClaim", "claimName"))]
 
 
 def scale_target(hpa: Object, objects: Objects) -> Object | None:
-    """What an HPA scales, among the given objects."""
+    """Return an HPA's scale target from ``objects``, or None."""
     ref = fields.mapping(hpa, "spec", "scaleTargetRef")
     kind = kinds.kind_of(fields.text(ref, "apiVersion") or "apps/v1", fields.text(ref, "kind"))
     if kind is None:
@@ -127,7 +126,7 @@ def scale_target(hpa: Object, objects: Objects) -> Object | None:
 
 
 def find(objects: Objects, kind: Kind, namespace: str | None, name: str) -> Object | None:
-    """One object by name among the given ones."""
+    """Return the object with this kind, namespace and name, or None."""
     for item in objects.get(kind.resource, ()):
         if fields.name(item) == name and (not kind.namespaced or fields.namespace(item) == (namespace or "")):
             return item
@@ -135,37 +134,37 @@ def find(objects: Objects, kind: Kind, namespace: str | None, name: str) -> Obje
 
 
 def selects(selector: Mapping[str, str], labels: Mapping[str, str]) -> bool:
-    """Whether equality-based ``selector`` matches ``labels``; an empty one matches nothing."""
+    """Return True if an equality-based selector matches the labels. An empty selector matches nothing."""
     return bool(selector) and all(labels.get(key) == value for key, value in selector.items())
 
 
-def _selected(service: Object, pods: Sequence[Object]) -> list[Object]:
+def _select_service_pods(service: Object, pods: Sequence[Object]) -> list[Object]:
     selector, namespace = fields.strings(service, "spec", "selector"), fields.namespace(service)
-    here = (p for p in pods if fields.namespace(p) == namespace)
-    return [p for p in here if selects(selector, fields.strings(p, "metadata", "labels"))]
+    local_pods = (p for p in pods if fields.namespace(p) == namespace)
+    return [p for p in local_pods if selects(selector, fields.strings(p, "metadata", "labels"))]
 
 
-def _of_deployment(deployment: Object, pods: Sequence[Object], objects: Objects) -> list[Object]:
-    place, found = fields.namespace(deployment), []
-    sets = {fields.name(r): r for r in objects.get(kinds.REPLICA_SET.resource, ()) if fields.namespace(r) == place}
+def _find_deployment_pods(deployment: Object, pods: Sequence[Object], objects: Objects) -> list[Object]:
+    namespace, members = fields.namespace(deployment), []
+    sets = {fields.name(r): r for r in objects.get(kinds.REPLICA_SET.resource, ()) if fields.namespace(r) == namespace}
     for pod in pods:
         if owns(deployment, pod):
-            found.append(pod)  # as a bundle has it that was recorded without ReplicaSets and owners
+            members.append(pod)  # bundles recorded without ReplicaSets link pods directly
             continue
         ref = controller(pod)
-        if ref is None or ref.kind != "ReplicaSet" or fields.namespace(pod) != place:
+        if ref is None or ref.kind != "ReplicaSet" or fields.namespace(pod) != namespace:
             continue
-        above = sets.get(ref.name)
-        if above is not None:
-            mine = owns(above, pod) and owns(deployment, above)
+        replica_set = sets.get(ref.name)
+        if replica_set is not None:
+            is_member = owns(replica_set, pod) and owns(deployment, replica_set)
         else:
-            # It could not be read, or was collected: its name is made of the Deployment's and the hash.
+            # The ReplicaSet is unreadable or garbage-collected, so match its generated name.
             hashed = fields.text(pod, "metadata", "labels", "pod-template-hash")
-            mine = bool(hashed) and ref.name == f"{fields.name(deployment)}-{hashed}"
-        if mine:
-            found.append(pod)
-    return found
+            is_member = bool(hashed) and ref.name == f"{fields.name(deployment)}-{hashed}"
+        if is_member:
+            members.append(pod)
+    return members
 
 
-def _same(one: Object, other: Object) -> bool:
-    return fields.name(one) == fields.name(other) and fields.namespace(one) == fields.namespace(other)
+def _has_same_name(obj: Object, other: Object) -> bool:
+    return fields.name(obj) == fields.name(other) and fields.namespace(obj) == fields.namespace(other)

@@ -1,4 +1,4 @@
-"""Where a pod may run, as far as the pod itself decides: its node selector, its required node affinity."""
+"""Evaluate a pod's node selector, required node affinity and tolerations."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _CONTROL_PLANE = ("node-role.kubernetes.io/control-plane", "node-role.kubernetes
 
 
 def is_control_plane(node: Object) -> bool:
-    """By the labels that installers put: kubeadm's roles, or ``kubernetes.io/role``."""
+    """Return True if the node has a control plane role label."""
     labels = fields.strings(node, "metadata", "labels")
     return any(role in labels for role in _CONTROL_PLANE) or labels.get("kubernetes.io/role") in (
         "master",
@@ -22,35 +22,35 @@ def is_control_plane(node: Object) -> bool:
 
 
 def labels_of(node: Object) -> dict[str, str]:
-    """The node's labels. Its name stands in for a host name label that was lost: the pod means that node."""
+    """Return the node's labels, defaulting a missing hostname label to the node's name."""
     return {"kubernetes.io/hostname": fields.name(node)} | fields.strings(node, "metadata", "labels")
 
 
 def selected(pod: Object, node: Object) -> bool:
-    """Whether the node has every label of ``spec.nodeSelector``."""
+    """Return True if the node has every label in the pod's ``spec.nodeSelector``."""
     labels = labels_of(node)
     return all(labels.get(key) == value for key, value in fields.strings(pod, "spec", "nodeSelector").items())
 
 
 def required_terms(pod: Object) -> list[dict[str, Any]]:
-    """Terms of the required node affinity; one of them must hold. None: no such requirement."""
+    """Return the pod's required node affinity terms, of which one must match; empty if there are none."""
     required = "requiredDuringSchedulingIgnoredDuringExecution"
     return fields.items(pod, "spec", "affinity", "nodeAffinity", required, "nodeSelectorTerms")
 
 
 def liked(pod: Object, node: Object) -> bool:
-    """Whether the node meets the required node affinity."""
+    """Return True if the node satisfies the pod's required node affinity."""
     terms = required_terms(pod)
     return not terms or any(meets(term, node) for term in terms)
 
 
 def allowed(pod: Object, nodes: Sequence[Object]) -> list[Object]:
-    """The nodes that the pod itself would accept."""
+    """Return the nodes that satisfy the pod's node selector and required affinity."""
     return [n for n in nodes if selected(pod, n) and liked(pod, n)]
 
 
 def meets(term: dict[str, Any], node: Object) -> bool:
-    """Whether the node meets one term of a node selector."""
+    """Return True if the node matches a node selector term."""
     labels = labels_of(node)
     wanted = fields.items(term, "matchExpressions")
     names = fields.items(term, "matchFields")
@@ -61,7 +61,7 @@ def meets(term: dict[str, Any], node: Object) -> bool:
 
 
 def tolerates(pod: Object, taint: dict[str, Any]) -> bool:
-    """Whether one of the pod's tolerations covers the taint."""
+    """Return True if the pod tolerates the taint."""
     for toleration in fields.items(pod, "spec", "tolerations"):
         key, effect = fields.text(toleration, "key"), fields.text(toleration, "effect")
         if effect and effect != taint.get("effect"):
@@ -75,7 +75,7 @@ def tolerates(pod: Object, taint: dict[str, Any]) -> bool:
 
 
 def untolerated(pod: Object, node: Object) -> list[str]:
-    """Keys of the node's taints that keep the pod away."""
+    """Return the keys of the node's NoSchedule and NoExecute taints that the pod does not tolerate."""
     return [
         fields.text(taint, "key")
         for taint in fields.items(node, "spec", "taints")

@@ -1,4 +1,4 @@
-"""Controllers of the platform, which bring nodes, volumes and addresses: worth a look while somebody waits for them."""
+"""Recognise the platform controllers that provision nodes, volumes and load balancers."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _NAMES = re.compile(
 
 
 def waits_for_platform(found: Iterable[Object]) -> bool:
-    """Whether one of these pods has no node, or waits there for a volume."""
+    """Return True if any of the pods is Pending and is unscheduled or uses a PVC."""
     return any(
         pods.phase(pod) == "Pending"
         and (not fields.text(pod, "spec", "nodeName") or any("persistentVolumeClaim" in v for v in _volumes(pod)))
@@ -25,7 +25,7 @@ def waits_for_platform(found: Iterable[Object]) -> bool:
 
 
 def is_of_platform(pod: Object) -> bool:
-    """Whether it runs one of them; what runs on each node is none."""
+    """Return True if the pod runs a platform controller. DaemonSet pods are excluded."""
     owner = controller(pod)
     return _NAMES.search(fields.name(pod)) is not None and (owner is None or owner.kind != "DaemonSet")
 

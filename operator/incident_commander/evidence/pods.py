@@ -1,4 +1,4 @@
-"""Reading pods: their containers with spec and status side by side, and what is wrong with them."""
+"""Inspect pods: container specs paired with their statuses, readiness and failures."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _STARTING = frozenset({"", "ContainerCreating", "PodInitializing"})
 
 @dataclass(frozen=True, slots=True)
 class Container:
-    """One container of a pod. ``path`` is where its status stands, ``spec_path`` its specification, for citations."""
+    """A container of a pod. ``path`` and ``spec_path`` locate its status and spec, for citations."""
 
     name: str
     init: bool
@@ -36,12 +36,12 @@ class Container:
 
     @property
     def running(self) -> bool:
-        """Whether the container runs now."""
+        """Whether the container is running."""
         return isinstance(fields.value(self.status, "state", "running"), dict)
 
     @property
     def ready(self) -> bool:
-        """Whether the kubelet calls it ready."""
+        """Whether the container is ready."""
         return fields.flag(self.status, "ready") is True
 
     @property
@@ -50,17 +50,17 @@ class Container:
         return fields.integer(self.status, "restartCount") or 0
 
     def termination(self) -> tuple[str, dict[str, Any]] | None:
-        """Path and content of the latest termination (current state first), or None."""
+        """Return the field path and state of the container's latest termination, or None."""
         for state in ("state", "lastState"):
-            found = fields.mapping(self.status, state, "terminated")
-            if found:
-                return f"{self.path}.{state}.terminated", found
+            terminated = fields.mapping(self.status, state, "terminated")
+            if terminated:
+                return f"{self.path}.{state}.terminated", terminated
         return None
 
 
 @dataclass(frozen=True, slots=True)
 class Trouble:
-    """A container that does not do its work, and why as far as its status says."""
+    """A failing or unready container, with the reason from its status."""
 
     pod: str
     container: str
@@ -72,70 +72,70 @@ class Trouble:
 
 
 def containers(pod: Object) -> Iterator[Container]:
-    """All containers: init first, then regular ones. One without a status yet has an empty status."""
+    """Yield a pod's containers, init containers first. The status is empty if not yet reported."""
     for specs, statuses, init in (
         ("initContainers", "initContainerStatuses", True),
         ("containers", "containerStatuses", False),
     ):
-        known = {
+        by_name = {
             fields.text(s, "name"): (s, f"status.{statuses}[{n}]")
-            for n, s in enumerate(_raw(pod, "status", statuses))
+            for n, s in enumerate(_read_list(pod, "status", statuses))
             if isinstance(s, dict)
         }
-        for n, spec in enumerate(_raw(pod, "spec", specs)):
+        for n, spec in enumerate(_read_list(pod, "spec", specs)):
             if isinstance(spec, dict):
-                status, path = known.pop(fields.text(spec, "name"), ({}, f"status.{statuses}"))
+                status, path = by_name.pop(fields.text(spec, "name"), ({}, f"status.{statuses}"))
                 yield Container(fields.text(spec, "name"), init, spec, status, path, f"spec.{specs}[{n}]")
-        for name, (status, path) in known.items():
+        for name, (status, path) in by_name.items():
             yield Container(name, init, {}, status, path, f"spec.{specs}")
 
 
 def all_containers(spec: Mapping[str, Any]) -> list[dict[str, Any]]:
-    """Of a pod's spec, the init containers last."""
+    """Return the container specs in a pod spec, init containers last."""
     return fields.items(spec, "containers") + fields.items(spec, "initContainers")
 
 
 def container(pod: Object, name: str) -> Container | None:
-    """The container of that name, or None."""
+    """Return the container with this name, or None."""
     return next((c for c in containers(pod) if c.name == name), None)
 
 
 def terminating(pod: Object) -> bool:
-    """Whether the pod is being deleted."""
+    """Return True if the pod is being deleted."""
     return bool(fields.text(pod, "metadata", "deletionTimestamp"))
 
 
-_LATE = timedelta(minutes=10)
+_STUCK_TERMINATING_AFTER = timedelta(minutes=10)
 
 
 def lingers(pod: Object, now: datetime) -> bool:
-    """Whether the pod should be gone by now: its deletion, which counts its grace period in, is long over."""
+    """Return True if the pod is stuck in Terminating long after its grace period."""
     until = fields.moment(pod, "metadata", "deletionTimestamp")
-    return until is not None and now - until > _LATE
+    return until is not None and now - until > _STUCK_TERMINATING_AFTER
 
 
 def phase(pod: Object) -> str:
-    """``status.phase``."""
+    """Return ``status.phase``."""
     return fields.text(pod, "status", "phase")
 
 
 def ready(pod: Object) -> bool:
-    """Whether the pod serves: condition Ready is True and it is not being deleted.
+    """Return True if the pod is Ready and not being deleted.
 
-    The kubelet always writes the condition; where a recording left it out, the containers tell.
+    Falls back to container readiness if a recording omitted the Ready condition.
     """
     if terminating(pod):
         return False
-    if told := fields.text(fields.condition(pod, "Ready"), "status"):
-        return told == "True"
+    if status := fields.text(fields.condition(pod, "Ready"), "status"):
+        return status == "True"
     serving = [c for c in containers(pod) if not c.init and c.status]
     return phase(pod) == "Running" and bool(serving) and all(c.ready for c in serving)
 
 
 def offers(pod: Object, port: object) -> bool:
-    """Whether one of its servers declares the port, by number or name, or is asked there by a probe."""
+    """Return True if a container or running sidecar declares or is probed on the port, by number or name."""
     return any(
-        port in (fields.value(place, key) for place in _ports(c.spec) for key in ("containerPort", "name", "port"))
+        port in (fields.value(entry, key) for entry in _ports(c.spec) for key in ("containerPort", "name", "port"))
         for c in containers(pod)
         if c.running or not c.init
     )
@@ -149,24 +149,24 @@ def _ports(container: dict[str, Any]) -> Iterator[Object]:
 
 
 def finished(pod: Object) -> bool:
-    """Whether the pod has ended and will not run again."""
+    """Return True if the pod has succeeded or failed."""
     return phase(pod) in ("Succeeded", "Failed")
 
 
 def troubles(pod: Object) -> list[Trouble]:
-    """The containers that wait for a reason of their own, have failed, or run without being ready."""
+    """Return a problem for each container that is waiting on an error, has failed, or is running but unready."""
     if phase(pod) == "Succeeded":
         return []
     return [
         Trouble(fields.name(pod), c.name, c.init, reason, message, c.restarts, code)
         for c in containers(pod)
-        if (found := _trouble(c)) is not None
-        for reason, message, code in [found]
+        if (problem := _detect_problem(c)) is not None
+        for reason, message, code in [problem]
     ]
 
 
 def keeps_room(pod: Object) -> bool:
-    """Whether it gives way to everybody, and waits as it should: a placeholder, by its negative priority.
+    """Return True for an overprovisioning placeholder: a Pending pod with negative priority.
 
     https://kubernetes.io/docs/tasks/administer-cluster/node-overprovisioning/
     """
@@ -174,7 +174,7 @@ def keeps_room(pod: Object) -> bool:
 
 
 def killed_for_memory(pod: Object) -> bool:
-    """Whether the latest end of one of its containers was by the kernel, at a limit of memory."""
+    """Return True if a container's current or last state is OOMKilled."""
     return any(
         fields.text(c.status, state, "terminated", "reason") == "OOMKilled"
         for c in containers(pod)
@@ -183,7 +183,7 @@ def killed_for_memory(pod: Object) -> bool:
 
 
 def restarted_since(pod: Object, since: datetime) -> int:
-    """Containers of the pod whose latest end came at or after ``since``; ended init containers do not count."""
+    """Count the containers that terminated at or after ``since`` and were restarted."""
     count = 0
     for c in containers(pod):
         ended = fields.moment(c.status, "lastState", "terminated", "finishedAt")
@@ -192,20 +192,20 @@ def restarted_since(pod: Object, since: datetime) -> int:
     return count
 
 
-def _trouble(c: Container) -> tuple[str, str, int | None] | None:
-    ended = c.termination()
-    code = fields.integer(ended[1], "exitCode") if ended is not None else None
+def _detect_problem(c: Container) -> tuple[str, str, int | None] | None:
+    termination = c.termination()
+    code = fields.integer(termination[1], "exitCode") if termination is not None else None
     if c.waiting not in _STARTING:
         return c.waiting, c.waiting_message, code
-    now = fields.mapping(c.status, "state", "terminated")
-    if now and code != 0:
-        return fields.text(now, "reason") or "Error", fields.text(now, "message"), code
+    terminated = fields.mapping(c.status, "state", "terminated")
+    if terminated and code != 0:
+        return fields.text(terminated, "reason") or "Error", fields.text(terminated, "message"), code
     sidecar = fields.text(c.spec, "restartPolicy") == "Always"
     if c.running and not c.ready and (not c.init or sidecar):
-        return "NotReady", "runs, but is not ready", code
+        return "NotReady", "running but not ready", code
     return None
 
 
-def _raw(obj: Object, *path: str) -> list[Any]:
-    found = fields.value(obj, *path)
-    return found if isinstance(found, list) else []
+def _read_list(obj: Object, *path: str) -> list[Any]:
+    items = fields.value(obj, *path)
+    return items if isinstance(items, list) else []

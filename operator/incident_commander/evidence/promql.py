@@ -1,10 +1,9 @@
-"""Which series a PromQL expression asks for, and the same expression asking only for some of them.
+"""Extract the selectors from a PromQL expression and inject label matchers into them.
 
-An expression is read by places: where a value is due, a name is a metric, even ``sum`` or ``offset``; where an operator
-is due, it is a keyword. So says Prometheus' grammar (``promql/parser``: ``lex.go``, ``generated_parser.y``). Functions
-and types are not checked. Of MetricsQL, ``or`` in a selector, ``default``, ``if``, ``ifnot``, ``limit`` and
-``keep_metric_names`` are known too. What cannot be read with certainty is refused: a selector that is overlooked asks
-for what it must not.
+As in Prometheus' grammar (``promql/parser``: ``lex.go``, ``generated_parser.y``), a name such as ``offset`` is a metric
+in operand position and a keyword in operator position. Functions and types are not checked. MetricsQL's ``or`` in
+selectors, ``default``, ``if``, ``ifnot``, ``limit`` and ``keep_metric_names`` are supported. Ambiguous input is
+rejected, because a missed selector would escape the label restriction.
 """
 
 from __future__ import annotations
@@ -29,25 +28,25 @@ _TOKEN = re.compile(
 _PLAIN_LABEL = re.compile(r"[a-zA-Z_][a-zA-Z0-9_]*")
 _ESCAPE = re.compile(rb"\\(?:x([0-9a-fA-F]{2})|([0-7]{3})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|(.))", re.DOTALL)
 _ESCAPED = dict(zip(b"abfnrtv\\\"'", b"\a\b\f\n\r\t\v\\\"'", strict=True))
-_SHOWN, _LONGEST = 40, 400
+_ERROR_CONTEXT_LENGTH, _MAX_QUOTED_LENGTH = 40, 400
 
 _MATCHING = frozenset({"=", "!=", "=~", "!~"})
-_BETWEEN = frozenset({"+", "-", "*", "/", "%", "^", "==", "!=", "<", ">", "<=", ">=", "@", ","}) | frozenset(
+_INFIX = frozenset({"+", "-", "*", "/", "%", "^", "==", "!=", "<", ">", "<=", ">=", "@", ","}) | frozenset(
     {"and", "or", "unless", "atan2", "offset", "default", "if", "ifnot", "limit"}
 )
-"""After them a value is due."""
-_AFTER = frozenset({")", "smoothed", "anchored", "keep_metric_names"})
-"""They end a value, or say how the one before them is meant."""
+"""Tokens that must be followed by an operand."""
+_POSTFIX = frozenset({")", "smoothed", "anchored", "keep_metric_names"})
+"""Tokens that close or modify the preceding operand."""
 _GROUPING = frozenset({"by", "without"})
 _JOINING = frozenset({"on", "ignoring", "group_left", "group_right", "fill", "fill_left", "fill_right"})
-"""With labels, or a number, in parentheses they say how an operator joins its sides."""
+"""Vector matching modifiers, which take labels or a number in parentheses."""
 _JOINING_ALONE = frozenset({"bool", "group_left", "group_right"})
 _NUMBERS = frozenset({"inf", "nan"})
 
 
 @dataclass(frozen=True, slots=True)
 class Matcher:
-    """What a label must be. ``operator`` is ``=``, ``!=``, ``=~`` or ``!~``."""
+    """A label matcher. ``operator`` is ``=``, ``!=``, ``=~`` or ``!~``."""
 
     label: str
     operator: str
@@ -56,47 +55,49 @@ class Matcher:
 
 @dataclass(frozen=True, slots=True)
 class Selector:
-    """Series that are asked for: those that all matchers allow. A metric's name is a matcher of ``__name__``."""
+    """A series selector. The metric name is represented as a ``__name__`` matcher."""
 
     matchers: tuple[Matcher, ...]
 
     @property
     def metric(self) -> str | None:
-        """The metric that it names; None where it names none, or a pattern."""
+        """The metric name, or None if it is absent or a pattern."""
         return next((m.value for m in self.matchers if m.label == METRIC_NAME and m.operator == "="), None)
 
 
 def selectors(promql: str) -> tuple[Selector, ...]:
-    """All selectors, in their order. Raises ``QueryRefused`` that says where reading stopped."""
-    return tuple(place.selector for place in _Reader(promql).read())
+    """Return the expression's selectors in order. Raises ``QueryRefused`` with the position of a parse error."""
+    return tuple(site.selector for site in _Parser(promql).read())
 
 
 def narrowed(promql: str, labels: Mapping[str, str]) -> str:
-    """The same expression, asking in every selector only for series with these labels. Raises ``QueryRefused``."""
-    made, done = [], 0
-    reader = _Reader(promql)
-    places = reader.read()
+    """Add equality matchers for ``labels`` to every selector in the expression. Raises ``QueryRefused``."""
+    parts, offset = [], 0
+    reader = _Parser(promql)
+    sites = reader.read()
     if labels and reader.reads_info:
         raise QueryRefused(
             "info() also reads target_info of other clusters; write"
-            f" `* on (job, instance) group_left (LABEL) target_info` instead: {promql[:_LONGEST]}"
+            f" `* on (job, instance) group_left (LABEL) target_info` instead: {promql[:_MAX_QUOTED_LENGTH]}"
         )
-    for place in places:
-        asked = place.selector.matchers
-        missing = [_written(name, value) for name, value in labels.items() if Matcher(name, "=", value) not in asked]
+    for site in sites:
+        existing = site.selector.matchers
+        missing = [
+            _format_matcher(name, value) for name, value in labels.items() if Matcher(name, "=", value) not in existing
+        ]
         if missing:
-            made += [promql[done : place.end], place.before, ",".join(missing), place.after]
-            done = place.end
-    return "".join([*made, promql[done:]])
+            parts += [promql[offset : site.end], site.before, ",".join(missing), site.after]
+            offset = site.end
+    return "".join([*parts, promql[offset:]])
 
 
-def _written(label: str, value: str) -> str:
+def _format_matcher(label: str, value: str) -> str:
     return equals(label if _PLAIN_LABEL.fullmatch(label) else f'"{escape(label)}"', value)
 
 
 @dataclass(frozen=True, slots=True)
-class _Place:
-    """A selector, and where another matcher can be written: at ``end``, between ``before`` and ``after``."""
+class _SelectorSite:
+    """A selector and the insertion point for more matchers: at ``end``, wrapped in ``before`` and ``after``."""
 
     selector: Selector
     end: int
@@ -116,44 +117,44 @@ class _Token:
 
     @property
     def word(self) -> str:
-        """As a sign or a keyword, which may be in capitals; nothing for strings and numbers."""
+        """The lowercased operator or keyword; empty for strings and numbers."""
         return self.text.lower() if self.kind in ("sign", "name") else ""
 
 
-class _Reader:
-    """Goes through the tokens once. Each method is given the token that was taken last."""
+class _Parser:
+    """A single-pass parser. Each parse method receives the token that was just consumed."""
 
     def __init__(self, promql: str) -> None:
         self._promql = promql
-        self._tokens = [*self._split(), _Token("end", "", len(promql))]
+        self._tokens = [*self._tokenize(), _Token("end", "", len(promql))]
         self._next = 0
-        self._places: list[_Place] = []
+        self._sites: list[_SelectorSite] = []
         self.reads_info = False
-        """Whether ``info()`` is called: it joins ``target_info``, which stands nowhere in the expression."""
+        """Whether the expression calls ``info()``, which implicitly reads ``target_info``."""
 
-    def read(self) -> Sequence[_Place]:
-        value_due = True
+    def read(self) -> Sequence[_SelectorSite]:
+        expects_operand = True
         while (token := self._take()).kind != "end":
-            value_due = self._value(token) if value_due else self._operator(token)
-        if value_due:
-            raise self._refusal(token)
-        return self._places
+            expects_operand = self._parse_operand(token) if expects_operand else self._parse_operator(token)
+        if expects_operand:
+            raise self._syntax_error(token)
+        return self._sites
 
-    def _value(self, token: _Token) -> bool:
-        """Where a value is due; answers whether it still is."""
+    def _parse_operand(self, token: _Token) -> bool:
+        """Parse a token in operand position. Return True if an operand is still expected."""
         if token.kind == "name":
-            return self._name(token)
+            return self._parse_name(token)
         if token.word in ("(", "+", "-"):
             return True
         if token.word == "{":
-            self._braces(token, ())
+            self._parse_matchers(token, ())
         elif token.word != ")" and token.kind not in ("string", "number"):
-            raise self._refusal(token)
+            raise self._syntax_error(token)
         return False
 
-    def _name(self, token: _Token) -> bool:
+    def _parse_name(self, token: _Token) -> bool:
         following = self._peek()
-        if following.word == "(":  # a function or an aggregation, if it does not join
+        if following.word == "(":  # a function, aggregation or matching modifier
             if token.word in _JOINING:
                 self._skip_labels()
             self.reads_info |= token.text == "info"
@@ -168,58 +169,58 @@ class _Reader:
             return True
         metric = Matcher(METRIC_NAME, "=", token.text)
         if following.word == "{":
-            self._braces(self._take(), (metric,))
+            self._parse_matchers(self._take(), (metric,))
         else:
-            self._places.append(_Place(Selector((metric,)), token.end, "{", "}"))
+            self._sites.append(_SelectorSite(Selector((metric,)), token.end, "{", "}"))
         return False
 
-    def _operator(self, token: _Token) -> bool:
-        """Where an operator is due; answers whether a value is due then."""
+    def _parse_operator(self, token: _Token) -> bool:
+        """Parse a token in operator position. Return True if an operand must follow."""
         if token.word == "[":
             self._skip("]")
         elif token.word in _GROUPING and self._peek().word == "(":
             self._skip_labels()
-        elif token.word not in _AFTER:
-            if token.word not in _BETWEEN:
-                raise self._refusal(token)
+        elif token.word not in _POSTFIX:
+            if token.word not in _INFIX:
+                raise self._syntax_error(token)
             return True
         return False
 
-    def _braces(self, opening: _Token, metric: tuple[Matcher, ...]) -> None:
-        """Matchers; in MetricsQL ``or`` begins other ones, for the same metric."""
-        found, end = list(metric), opening.end
+    def _parse_matchers(self, opening: _Token, metric: tuple[Matcher, ...]) -> None:
+        """Parse label matchers. In MetricsQL, ``or`` starts another set for the same metric."""
+        matchers, end = list(metric), opening.end
         before = ""
         while (token := self._take()).word != "}":
             if token.word == "or" and before and self._peek().word not in _MATCHING:
-                self._places.append(_Place(Selector(tuple(found)), end, before))
-                found, token = list(metric), self._take()
-            found.append(self._matcher(token))
+                self._sites.append(_SelectorSite(Selector(tuple(matchers)), end, before))
+                matchers, token = list(metric), self._take()
+            matchers.append(self._parse_matcher(token))
             end, before = self._tokens[self._next - 1].end, ","
             if self._peek().word == ",":
                 self._take()
             elif self._peek().word not in ("}", "or"):
-                raise self._refusal(self._peek())
-        self._places.append(_Place(Selector(tuple(found)), end, before))
+                raise self._syntax_error(self._peek())
+        self._sites.append(_SelectorSite(Selector(tuple(matchers)), end, before))
 
-    def _matcher(self, token: _Token) -> Matcher:
+    def _parse_matcher(self, token: _Token) -> Matcher:
         if token.kind not in ("name", "string"):
-            raise self._refusal(token)
-        label = token.text if token.kind == "name" else self._unquoted(token)
+            raise self._syntax_error(token)
+        label = token.text if token.kind == "name" else self._unquote(token)
         if token.kind == "string" and self._peek().word not in _MATCHING:
             return Matcher(METRIC_NAME, "=", label)  # {"a name with any characters"}
         operator, value = self._take(), self._take()
         if operator.word not in _MATCHING or value.kind != "string":
-            raise self._refusal(operator)
-        return Matcher(label, operator.text, self._unquoted(value))
+            raise self._syntax_error(operator)
+        return Matcher(label, operator.text, self._unquote(value))
 
-    def _unquoted(self, token: _Token) -> str:
+    def _unquote(self, token: _Token) -> str:
         inside = token.text[1:-1]
         if token.text[0] == "`":
             return inside
         try:
-            return _ESCAPE.sub(_unescaped, inside.encode()).decode()
+            return _ESCAPE.sub(_decode_escape, inside.encode()).decode()
         except (KeyError, ValueError, OverflowError):
-            raise self._refusal(token) from None
+            raise self._syntax_error(token) from None
 
     def _take(self) -> _Token:
         token = self._tokens[self._next]
@@ -232,34 +233,34 @@ class _Reader:
     def _skip(self, closing: str) -> None:
         while (token := self._take()).word != closing:
             if token.kind == "end":
-                raise self._refusal(token)
+                raise self._syntax_error(token)
 
     def _skip_labels(self) -> None:
-        """Names, or the value of ``fill``, in parentheses: no selector can hide in there."""
+        """Skip a parenthesised label list or ``fill`` value, rejecting anything that could be a selector."""
         self._take()
         while (token := self._take()).word != ")":
             if token.kind not in ("name", "string", "number") and token.word not in (",", "-", "+"):
-                raise self._refusal(token)
+                raise self._syntax_error(token)
 
-    def _split(self) -> Iterator[_Token]:
+    def _tokenize(self) -> Iterator[_Token]:
         at = 0
         while at < len(self._promql):
-            found = _TOKEN.match(self._promql, at)
-            if found is None:
-                raise self._refusal(_Token("", "", at))
-            if found.lastgroup != "blank":
-                yield _Token(str(found.lastgroup), found.group(), at)
-            at = found.end()
+            match = _TOKEN.match(self._promql, at)
+            if match is None:
+                raise self._syntax_error(_Token("", "", at))
+            if match.lastgroup != "blank":
+                yield _Token(str(match.lastgroup), match.group(), at)
+            at = match.end()
 
-    def _refusal(self, token: _Token) -> QueryRefused:
-        rest = self._promql[token.start : token.start + _SHOWN]
-        where = f"at {rest!r} (character {token.start + 1})" if rest else "at its end"
-        return QueryRefused(f"this PromQL cannot be read {where}: {self._promql[:_LONGEST]}")
+    def _syntax_error(self, token: _Token) -> QueryRefused:
+        rest = self._promql[token.start : token.start + _ERROR_CONTEXT_LENGTH]
+        where = f"at {rest!r} (character {token.start + 1})" if rest else "at end of input"
+        return QueryRefused(f"cannot parse PromQL {where}: {self._promql[:_MAX_QUOTED_LENGTH]}")
 
 
-def _unescaped(found: re.Match[bytes]) -> bytes:
-    r"""Go's escapes: ``\x`` and octal ones are bytes, ``\u`` characters."""
-    hexadecimal, octal, *characters, control = found.groups()
+def _decode_escape(match: re.Match[bytes]) -> bytes:
+    """Decode a Go string escape: hex and octal escapes are bytes, Unicode escapes are characters."""
+    hexadecimal, octal, *characters, control = match.groups()
     if hexadecimal or octal:
         return bytes([int(hexadecimal, 16) if hexadecimal else int(octal, 8)])
     for character in filter(None, characters):

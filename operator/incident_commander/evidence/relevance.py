@@ -1,6 +1,6 @@
-"""What an object has to do with the one that was asked about: shown by the objects, and not by any diagnosis. Pure.
+"""Decide from cluster objects alone whether an object is relevant to an Incident's target. Pure.
 
-A second look beside the diagnosis, which may be wrong: what is well, and tied to nothing that suffers, is a bystander.
+This cross-checks the diagnosis: a healthy object with no link to the target is unrelated.
 """
 
 from __future__ import annotations
@@ -22,10 +22,10 @@ from incident_commander.evidence.sessions import holders
 from incident_commander.evidence.topology import Topology
 from incident_commander.ports import Object
 
-_ENDED_WITHIN = timedelta(minutes=10)
+_RESTART_LOOKBACK = timedelta(minutes=10)
 """A container that crashes every few minutes is ready in between."""
-_LATELY = timedelta(hours=1)
-_NEEDS = frozenset(
+_RECENT_CHANGE_WINDOW = timedelta(hours=1)
+_DEPENDENCY_RELATIONS = frozenset(
     {
         Relation.SELECTS,
         Relation.ROUTES,
@@ -40,53 +40,59 @@ _NEEDS = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Concern:
-    """``concerned`` None: it cannot be told, since the object could not be read."""
+    """A relevance verdict, explained in ``words``. ``concerned`` is None if the object could not be read."""
 
     concerned: bool | None
     words: str
 
 
 def concern(evidence: Evidence, ref: TargetRef) -> Concern:
-    """Whether the object is the target, belongs to it, is sick itself, or is tied to it by who needs whom."""
+    """Check whether an object is part of the target, is unhealthy, or shares a dependency link with the target."""
     kind = kinds.kind_of(ref.api_version, ref.kind)
     if kind is None or not evidence.asked(kind):
         return Concern(None, f"{ref} could not be read")
     target = evidence.target
     topology = Topology(evidence.objects)
-    own = _top(topology, target) if target is not None else None
-    its = _top(topology, ref)
-    if own == its:
+    target_owner = _top_owner(topology, target) if target is not None else None
+    ref_owner = _top_owner(topology, ref)
+    if target_owner == ref_owner:
         return Concern(True, f"{ref} is the target, or belongs to it")
-    health = workload_health(ref, evidence.objects, since=evidence.captured_at - _ENDED_WITHIN)
+    health = workload_health(ref, evidence.objects, since=evidence.captured_at - _RESTART_LOOKBACK)
     if health.exists and health.healthy is False:
         return Concern(True, f"{ref} is not healthy: {health.message}")
-    if dead_end := _dead_end(evidence, topology, ref):
-        return Concern(True, dead_end)
-    edges = [edge for edge in graph(evidence).edges if edge.relation in _NEEDS]
-    if own is not None and (_reaches(edges, own, its) or _reaches(edges, its, own)):
-        return Concern(True, f"{ref} and {target} need each other")
-    shared = _called(edges, own) & _called(edges, its) if own is not None else frozenset()
-    if shared and (greed := _greed(evidence, topology, ref)):
-        return Concern(True, f"{ref} {greed}, and calls {min(shared)} as {target} does")
-    return Concern(
-        False, f"{ref} is well ({health.message}), and nothing ties it to {target or 'what was asked about'}"
+    if routing_fault := _describe_routing_fault(evidence, topology, ref):
+        return Concern(True, routing_fault)
+    edges = [edge for edge in graph(evidence).edges if edge.relation in _DEPENDENCY_RELATIONS]
+    if target_owner is not None and (
+        _reaches(edges, target_owner, ref_owner) or _reaches(edges, ref_owner, target_owner)
+    ):
+        return Concern(True, f"{ref} and {target} are linked by a dependency")
+    shared = (
+        _find_callees(edges, target_owner) & _find_callees(edges, ref_owner)
+        if target_owner is not None
+        else frozenset()
     )
+    if shared and (contention := _describe_contention(evidence, topology, ref)):
+        return Concern(True, f"{ref} {contention}, and calls {min(shared)} as {target} does")
+    return Concern(False, f"{ref} is healthy ({health.message}) and unrelated to {target or 'the Incident'}")
 
 
-def _dead_end(evidence: Evidence, topology: Topology, ref: TargetRef) -> str:
-    """Why calls cannot be served, of a Service or a workload that no status calls sick; else the empty string."""
-    found = _find(topology, ref)
-    if found is not None and ref.kind == kinds.SERVICE.kind:
-        ports = [port.get("targetPort", port.get("port")) for port in fields.items(found, "spec", "ports")]
-        behind = [pod for pod in topology.pods_of(found) if pods.ready(pod)]
-        declares = any(fields.items(one.spec, "ports") for pod in behind for one in pods.containers(pod))
-        if declares and ports and not any(pods.offers(pod, port) for pod in behind for port in ports):
-            return f"{ref} leads to no port that its pods have"
-    if fields.integer(found, "spec", "replicas") == 0:
-        labels = fields.strings(found, "spec", "template", "metadata", "labels")
-        for service in (one for one in evidence.of(kinds.SERVICE) if fields.namespace(one) == ref.namespace):
-            own = selects(fields.strings(service, "spec", "selector"), labels)
-            if own and workload_health(target_of(service), evidence.objects).healthy is False:
+def _describe_routing_fault(evidence: Evidence, topology: Topology, ref: TargetRef) -> str:
+    """Explain why a Service or workload with a healthy status cannot serve requests; empty if it can."""
+    obj = _find(topology, ref)
+    if obj is not None and ref.kind == kinds.SERVICE.kind:
+        ports = [port.get("targetPort", port.get("port")) for port in fields.items(obj, "spec", "ports")]
+        backends = [pod for pod in topology.pods_of(obj) if pods.ready(pod)]
+        declares = any(fields.items(container.spec, "ports") for pod in backends for container in pods.containers(pod))
+        if declares and ports and not any(pods.offers(pod, port) for pod in backends for port in ports):
+            return f"{ref} targets no port that its pods expose"
+    if fields.integer(obj, "spec", "replicas") == 0:
+        labels = fields.strings(obj, "spec", "template", "metadata", "labels")
+        for service in (
+            candidate for candidate in evidence.of(kinds.SERVICE) if fields.namespace(candidate) == ref.namespace
+        ):
+            is_backend = selects(fields.strings(service, "spec", "selector"), labels)
+            if is_backend and workload_health(target_of(service), evidence.objects).healthy is False:
                 return f"{ref} has no replicas, so that {reference(service)} has no ready endpoint"
     return ""
 
@@ -96,41 +102,41 @@ def _find(topology: Topology, ref: TargetRef) -> Object | None:
     return topology.find(kind, ref.namespace, ref.name) if kind is not None else None
 
 
-def _top(topology: Topology, ref: TargetRef) -> str:
-    """Its top controller; an autoscaler stands for what it scales."""
-    found = _find(topology, ref)
-    return reference(topology.top(topology.scale_target(found) or found)) if found is not None else str(ref)
+def _top_owner(topology: Topology, ref: TargetRef) -> str:
+    """Return the reference of the object's top-level controller or, for an HPA, that of its scale target."""
+    obj = _find(topology, ref)
+    return reference(topology.top(topology.scale_target(obj) or obj)) if obj is not None else str(ref)
 
 
-def _called(edges: Iterable[Edge], caller: str) -> frozenset[str]:
+def _find_callees(edges: Iterable[Edge], caller: str) -> frozenset[str]:
     return frozenset(edge.target for edge in edges if edge.source == caller and edge.relation is Relation.CALLS)
 
 
-def _greed(evidence: Evidence, topology: Topology, ref: TargetRef) -> str:
-    """Why it may take what others lack, or the empty string."""
-    if any(one.name == ref.name and one.leaks for one in holders(evidence, ref.namespace or "")):
-        return "keeps most sessions of a database in open transactions"
-    return "was started, released or scaled lately" if _is_new(evidence, topology, ref) else ""
+def _describe_contention(evidence: Evidence, topology: Topology, ref: TargetRef) -> str:
+    """Explain why the workload may be exhausting a shared dependency, or return an empty string."""
+    if any(holder.name == ref.name and holder.leaks for holder in holders(evidence, ref.namespace or "")):
+        return "holds most of a database's sessions in open transactions"
+    return "was recently started, rolled out or scaled" if _has_recent_change(evidence, topology, ref) else ""
 
 
-def _is_new(evidence: Evidence, topology: Topology, ref: TargetRef) -> bool:
-    """Whether a Job, a scaling or a revision but the first came lately."""
-    found = _find(topology, ref)
-    if found is None or rescaling(evidence, found) is not None:
-        return found is not None
-    known = revisions(found, evidence.objects)
-    since = fields.created(found) if ref.kind == "Job" else known[0].since if len(known) > 1 else None
-    return since is not None and evidence.captured_at - since <= _LATELY
+def _has_recent_change(evidence: Evidence, topology: Topology, ref: TargetRef) -> bool:
+    """Return True if the workload is a recent Job, or was recently scaled or updated."""
+    workload = _find(topology, ref)
+    if workload is None or rescaling(evidence, workload) is not None:
+        return workload is not None
+    history = revisions(workload, evidence.objects)
+    since = fields.created(workload) if ref.kind == "Job" else history[0].since if len(history) > 1 else None
+    return since is not None and evidence.captured_at - since <= _RECENT_CHANGE_WINDOW
 
 
 def _reaches(edges: Iterable[Edge], start: str, end: str) -> bool:
-    """Whether ``start`` needs ``end``, at any distance."""
+    """Return True if ``start`` depends on ``end``, directly or transitively."""
     needs: dict[str, set[str]] = {}
     for edge in edges:
         needs.setdefault(edge.source, set()).add(edge.target)
-    seen, left = {start}, [start]
-    while left:
-        for found in needs.get(left.pop(), set()) - seen:
-            seen.add(found)
-            left.append(found)
+    seen, pending = {start}, [start]
+    while pending:
+        for dependency in needs.get(pending.pop(), set()) - seen:
+            seen.add(dependency)
+            pending.append(dependency)
     return end in seen

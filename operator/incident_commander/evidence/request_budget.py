@@ -1,4 +1,4 @@
-"""The calls of one gathering: so many at a time, so many in all, and until a deadline."""
+"""Limit the concurrency, number and total duration of requests during evidence collection."""
 
 from __future__ import annotations
 
@@ -20,59 +20,59 @@ _REQUEST = re.compile(r"^(?:GET|POST) /\S*: (?:\d{3} )?")
 _USER = re.compile(r'[Uu]ser "(?P<user>[^"]+)" cannot (?P<verb>[a-z]+)')
 
 
-def _refusal(error: Forbidden) -> str:
-    """In the same words for all that one user may not do, so that they become one gap."""
-    said = _USER.search(str(error))
-    return f"Forbidden: user {said['user']} may not {said['verb']} this" if said else _failure(error)
+def _format_forbidden(error: Forbidden) -> str:
+    """Format a permission error without the resource, so that one user's errors merge into one gap."""
+    match = _USER.search(str(error))
+    return f"Forbidden: user {match['user']} lacks {match['verb']} permission" if match else _format_error(error)
 
 
-def _failure(error: ClusterError) -> str:
-    """Without the address that was asked, which differs for each kind of object: so they become one gap, too."""
-    said = _REQUEST.sub("", str(error))
-    return said if not error.status or said.startswith(f"{error.reason}:") else f"{error.reason}: {said}"
+def _format_error(error: ClusterError) -> str:
+    """Format an API error without the request path, so that identical errors merge into one gap."""
+    message = _REQUEST.sub("", str(error))
+    return message if not error.status or message.startswith(f"{error.reason}:") else f"{error.reason}: {message}"
 
 
 class Calls:
-    """What is refused, late, or over the bounds becomes a gap."""
+    """A request budget. Failed, timed-out and over-budget requests are recorded as gaps."""
 
     def __init__(self, clock: Clock, limits: Limits, gaps: Gaps) -> None:
         self._clock, self._limits, self._gaps = clock, limits, gaps
         self.started = clock.now()
         self._deadline = asyncio.get_running_loop().time() + limits.seconds
         self._slots = asyncio.Semaphore(limits.concurrency)
-        self._made = 0
+        self._request_count = 0
         self.late = False
-        """Whether something was given up because the time was over: another gathering may get it."""
+        """Whether a request was abandoned at the deadline, so a retry may collect more."""
 
     async def ask(self, what: str, call: Callable[[], Awaitable[_T]]) -> _T | None:
-        """One call within the bounds, or None and a gap."""
+        """Run a request within the budget. On failure, record a gap for ``what`` and return None."""
         async with self._slots:
-            if self._made >= self._limits.calls:
-                self._gaps.add(f"not asked, the bound of {self._limits.calls} calls is reached", what)
+            if self._request_count >= self._limits.calls:
+                self._gaps.add(f"skipped, the limit of {self._limits.calls} requests was reached", what)
                 return None
-            if self._late(self._clock.now()):
+            if self._is_past_deadline(self._clock.now()):
                 self.late = True
-                self._gaps.add(f"not asked, the {self._limits.seconds:g} s for gathering are over", what)
+                self._gaps.add(f"skipped, evidence collection timed out after {self._limits.seconds:g} s", what)
                 return None
-            self._made += 1
+            self._request_count += 1
             try:
                 async with asyncio.timeout_at(self._deadline):
                     return await call()
             except TimeoutError:
                 self.late = True
-                self._gaps.add(f"no answer within {self._limits.seconds:g} s", what)
+                self._gaps.add(f"no response within {self._limits.seconds:g} s", what)
             except Forbidden as error:
-                self._gaps.add(_refusal(error), what)
+                self._gaps.add(_format_forbidden(error), what)
             except ClusterError as error:
-                self._gaps.add(_failure(error), what)
+                self._gaps.add(_format_error(error), what)
             except (LogsUnavailable, MetricsUnavailable) as error:
                 self._gaps.add(str(error), what)
             return None
 
     def seconds_left(self) -> float:
-        """Until the deadline, of real time."""
+        """Return the real time remaining until the deadline."""
         return self._deadline - asyncio.get_running_loop().time()
 
-    def _late(self, now: datetime) -> bool:
-        """By the port's clock: in a rehearsal a slow answer takes no real time."""
+    def _is_past_deadline(self, now: datetime) -> bool:
+        """Check the deadline against the injected clock, since simulated delays take no real time."""
         return now - self.started > timedelta(seconds=self._limits.seconds)

@@ -1,4 +1,4 @@
-"""That somebody changed how many replicas a workload has, and nothing else, as the journal of changes tells it."""
+"""Detect changes in the change journal that modified only a workload's replica count."""
 
 from __future__ import annotations
 
@@ -13,13 +13,16 @@ from incident_commander.evidence.versions import versions_of
 from incident_commander.ports import Object
 
 SLIP = timedelta(minutes=30)
-"""What nobody has missed for longer is no slip of the hand."""
+"""A scale change that went unnoticed for longer than this is assumed to be intentional."""
 BY_HAND = frozenset({"kubectl", "kubectl-patch", "kubectl-edit"})
-"""Field managers. ``kubectl scale`` to zero leaves none: a Scale omits a count of 0 (k8s.io/api, autoscaling/v1)."""
+"""Field managers of manual scaling.
+
+``kubectl scale`` to zero records no manager, because a Scale omits a count of 0 (k8s.io/api, autoscaling/v1).
+"""
 
 
 class Rescaling(NamedTuple):
-    """From some replicas to some others."""
+    """A change in a workload's replica count."""
 
     at: datetime
     before: int
@@ -27,20 +30,22 @@ class Rescaling(NamedTuple):
 
 
 def rescaling(evidence: Evidence, workload: Object) -> Rescaling | None:
-    """Its last change, if that is one and came lately."""
+    """Return the workload's latest change if it is recent and only moved between non-zero replica counts."""
     kind = kinds.kind_named(fields.text(workload, "kind"))
-    known = versions_of(evidence.versions, kind, fields.namespace(workload), fields.name(workload)) if kind else []
-    if len(known) < 2 or evidence.captured_at - known[0].at > SLIP:
+    history = versions_of(evidence.versions, kind, fields.namespace(workload), fields.name(workload)) if kind else []
+    if len(history) < 2 or evidence.captured_at - history[0].at > SLIP:
         return None
-    after, before = (fields.integer(version.content, "spec", "replicas") for version in known[:2])
-    alone = [difference.path for difference in edits(known[:2])[0].differences] == ["spec.replicas"]
-    if alone and before and after and after == fields.integer(workload, "spec", "replicas"):
-        return Rescaling(known[0].at, before, after)
+    after, before = (fields.integer(version.content, "spec", "replicas") for version in history[:2])
+    replicas_only = [difference.path for difference in edits(history[:2])[0].differences] == ["spec.replicas"]
+    if replicas_only and before and after and after == fields.integer(workload, "spec", "replicas"):
+        return Rescaling(history[0].at, before, after)
     return None
 
 
 def may_be_by_hand(workload: Object) -> bool:
-    """Whether a person can have written its replicas, so that it is worth asking a journal."""
+    """Return True if the replica count may have been set manually, so the journal is worth querying."""
     entries = fields.items(workload, "metadata", "managedFields")
-    held = (fields.mapping(one, "fieldsV1", "f:spec") for one in entries if fields.text(one, "manager") in BY_HAND)
-    return fields.integer(workload, "spec", "replicas") == 0 or any("f:replicas" in spec for spec in held)
+    owned = (
+        fields.mapping(entry, "fieldsV1", "f:spec") for entry in entries if fields.text(entry, "manager") in BY_HAND
+    )
+    return fields.integer(workload, "spec", "replicas") == 0 or any("f:replicas" in spec for spec in owned)

@@ -1,4 +1,4 @@
-"""The revisions of a workload, newest first: which programs they are, which pods are theirs, and which have served."""
+"""A workload's revision history: pod templates, the pods of each revision, and whether it was healthy."""
 
 from __future__ import annotations
 
@@ -22,12 +22,12 @@ _HASHES = ("pod-template-hash", "rollouts-pod-template-hash")
 _HASH = "controller-revision-hash"
 
 RESTARTED = frozenset({"kubectl.kubernetes.io/restartedAt", "cattle.io/timestamp", ANNOTATION_RESTARTED_AT})
-"""Annotations of a pod template by which kubectl, Rancher and this operator replace all pods."""
+"""Pod template annotations that kubectl, Rancher and this operator set to trigger a restart."""
 OF_CONTENT = re.compile(r"checksum|(?:^|[/.-])(?:hash|sha(?:1|256)?)(?:$|[/.-])|last-reloaded-from", re.IGNORECASE)
-"""Annotations by which Helm charts, Kustomize and reloaders roll out when a ConfigMap or a Secret changed."""
+"""Annotations that Helm charts, Kustomize and reloaders use to roll out ConfigMap or Secret changes."""
 
 FIRST_ROLLOUT = timedelta(minutes=10)
-"""A Deployment that got its newest revision this soon after it was made may never have been available."""
+"""A Deployment updated this soon after its creation may never have been available."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,33 +44,33 @@ class Revision:
     template: dict[str, Any]
     source: Object
     again: bool = False
-    """Whether it is the newest once more: somebody has gone back to it."""
+    """Whether this is an older revision that became current again, as after a rollback."""
 
 
 def revisions(workload: Object, objects: Objects) -> list[Revision]:
-    """All known revisions of a Deployment, StatefulSet or DaemonSet, or of a custom resource alike; newest first."""
+    """Return the revisions of a Deployment, StatefulSet, DaemonSet or similar custom resource, newest first."""
     kind = fields.text(workload, "kind")
     if kind == "Deployment":
-        return _of_deployment(workload, objects)
+        return _list_replica_set_revisions(workload, objects)
     if kind in ("StatefulSet", "DaemonSet"):
-        return _of_controller_revisions(workload, objects)
+        return _list_controller_revisions(workload, objects)
     if kinds.custom_kind(fields.text(workload, "apiVersion"), kind) is not None:
-        return _of_deployment(workload, objects) or _of_controller_revisions(workload, objects)
+        return _list_replica_set_revisions(workload, objects) or _list_controller_revisions(workload, objects)
     return []
 
 
 def program(template: dict[str, Any], *, content: bool = False) -> dict[str, Any]:
-    """The template without what only makes the controller replace the pods.
+    """Return a pod template without restart annotations and hash labels, for comparing revisions.
 
-    Going back to another revision of the same program changes nothing but that. ``content``: what says that mounted
-    content changed is kept, for that is a change, and yet none that a rollback could take back.
+    A rollback between equal templates only restarts the pods. ``content`` retains config checksum annotations, which
+    mark a real change but not one that a rollback can revert.
     """
 
-    def kept(key: str) -> bool:
+    def is_significant(key: str) -> bool:
         return key not in RESTARTED and (content or not OF_CONTENT.search(key))
 
     meta = {key: value for key, value in fields.mapping(template, "metadata").items() if value is not None}
-    annotations = {key: value for key, value in fields.mapping(meta, "annotations").items() if kept(key)}
+    annotations = {key: value for key, value in fields.mapping(meta, "annotations").items() if is_significant(key)}
     labels = {key: value for key, value in fields.mapping(meta, "labels").items() if key not in _HASHES}
     return {
         "spec": fields.mapping(template, "spec"),
@@ -79,28 +79,28 @@ def program(template: dict[str, Any], *, content: bool = False) -> dict[str, Any
 
 
 def same_program(one: Revision, other: Revision, *, content: bool = False) -> bool:
-    """Of two whose ages alone are known it cannot be said."""
+    """Return True if two revisions have equivalent pod templates; False if only their ages are known."""
     if one.since and other.since and not fields.mapping(one.template, "spec"):
         return False
     return program(one.template, content=content) == program(other.template, content=content)
 
 
 def releases(known: Sequence[Revision]) -> list[Revision]:
-    """The revisions without mere restarts: of neighbours that are one release the newest, since when the oldest was."""
-    found: list[Revision] = []
+    """Merge consecutive revisions that differ only by a restart into the newest, dated as the oldest."""
+    merged: list[Revision] = []
     for revision in known:
-        if found and same_program(found[-1], revision, content=True):
-            found[-1] = replace(found[-1], since=revision.since)
+        if merged and same_program(merged[-1], revision, content=True):
+            merged[-1] = replace(merged[-1], since=revision.since)
         else:
-            found.append(revision)
-    return found
+            merged.append(revision)
+    return merged
 
 
 def served(revision: Revision, workload: Object, known: Sequence[Revision], own: Sequence[Object]) -> bool | None:
-    """Whether an earlier revision has served, by what objects show of itself; None: they do not tell.
+    """Return whether an earlier revision was healthy, or None if the objects do not show it.
 
-    ``known`` are all revisions of the workload, ``own`` its pods. That the workload was available says so only of a
-    revision that nothing else can have been: a release that never started leaves the pods of the one before in place.
+    ``known`` is the workload's revision history and ``own`` its pods. Past availability is attributed to a revision
+    only if it was the sole candidate, because a failed rollout leaves the previous pods running.
     """
     alive = [pod for pod in pods_of_revision(revision, own) if not pods.terminating(pod)]
     if any(pods.ready(pod) and not pods.troubles(pod) for pod in alive):
@@ -110,50 +110,50 @@ def served(revision: Revision, workload: Object, known: Sequence[Revision], own:
     if fields.integer(revision.source, "status", "readyReplicas"):
         return True
     if fields.text(workload, "kind") == "StatefulSet":
-        # Becomes the update revision once all pods are updated and ready (``completeRollingUpdate`` of its controller).
+        # currentRevision advances only once all pods are updated and ready (`completeRollingUpdate`).
         complete, wanted = (fields.text(workload, "status", f"{name}Revision") for name in ("current", "update"))
         return True if complete == revision.name != wanted else None
     newest, *earlier = releases(known)
-    alone = [old.name for old in earlier] == [revision.name] and min(old.number for old in known) == 1
-    return True if alone and _available_before(workload, newest) else None
+    is_only_predecessor = [old.name for old in earlier] == [revision.name] and min(old.number for old in known) == 1
+    return True if is_only_predecessor and _was_available_before(workload, newest) else None
 
 
-def _available_before(deployment: Object, newest: Revision) -> bool:
-    """Whether a Deployment was available until its newest revision came, as its condition says.
+def _was_available_before(deployment: Object, newest: Revision) -> bool:
+    """Return True if the Deployment was Available until its newest revision.
 
-    True for longer than that revision exists, or False only since after it came. The condition is made False with the
-    Deployment itself, so a first release that failed at once does not count.
+    The condition must have been True since before that revision, or become False after it. Since it starts as False, a
+    Deployment updated shortly after its creation does not qualify.
     """
     condition = fields.condition(deployment, "Available")
-    turned, made = fields.moment(condition, "lastTransitionTime"), fields.created(deployment)
-    if newest.since is None or turned is None or made is None:
+    transitioned, created = fields.moment(condition, "lastTransitionTime"), fields.created(deployment)
+    if newest.since is None or transitioned is None or created is None:
         return False
     if condition.get("status") == "True":
-        return turned < newest.since
-    earliest = newest.since - _ending(deployment)
-    return condition.get("status") == "False" and turned >= earliest and newest.since - made > FIRST_ROLLOUT
+        return transitioned < newest.since
+    earliest = newest.since - _shutdown_lead_time(deployment)
+    return condition.get("status") == "False" and transitioned >= earliest and newest.since - created > FIRST_ROLLOUT
 
 
-def _ending(deployment: Object) -> timedelta:
-    """How long before a new revision the pods of the old one may have ended: by the strategy Recreate they go first."""
+def _shutdown_lead_time(deployment: Object) -> timedelta:
+    """Return how long before a new revision the old pods may stop; non-zero only for the Recreate strategy."""
     if fields.text(deployment, "spec", "strategy", "type") != "Recreate":
         return timedelta(0)
     grace = fields.integer(deployment, "spec", "template", "spec", "terminationGracePeriodSeconds")
-    return timedelta(seconds=30 if grace is None else grace) + _SLOW
+    return timedelta(seconds=30 if grace is None else grace) + _MAX_KUBELET_LAG
 
 
-_SLOW = timedelta(minutes=1)
-"""A kubelet with much to do takes that long to report that a pod has ended."""
+_MAX_KUBELET_LAG = timedelta(minutes=1)
+"""Time that a busy kubelet may take to report a pod's termination."""
 
 
 def in_newest(pod: Object, workload: Object, known: Sequence[Revision]) -> bool | None:
-    """Whether the pod is of the newest of the workload's ``known`` revisions; None when that cannot be told."""
+    """Return whether the pod belongs to the workload's newest revision, or None if unknown."""
     kind = fields.text(workload, "kind")
     if kind not in ("Deployment", "StatefulSet", "DaemonSet") and not known:
         return True
-    of_pod = fields.text(pod, "metadata", "labels", _HASH)
+    pod_hash = fields.text(pod, "metadata", "labels", _HASH)
     if kind == "StatefulSet" and (update := fields.text(workload, "status", "updateRevision")):
-        return of_pod == update if of_pod else None
+        return pod_hash == update if pod_hash else None
     if not known:
         return None
     newest = known[0]
@@ -161,31 +161,31 @@ def in_newest(pod: Object, workload: Object, known: Sequence[Revision]) -> bool 
         ref = controller(pod)
         return ref is not None and ref.name == newest.name
     hashed = fields.text(newest.source, "metadata", "labels", _HASH)
-    return of_pod == hashed if of_pod and hashed else None
+    return pod_hash == hashed if pod_hash and hashed else None
 
 
 def pods_of_revision(revision: Revision, own: Sequence[Object]) -> list[Object]:
-    """Those of the pods that belong to the revision."""
+    """Return the pods in ``own`` that belong to the revision."""
     if fields.text(revision.source, "kind") == "ReplicaSet":
         return [p for p in own if (ref := controller(p)) is not None and ref.name == revision.name]
     hashed = fields.text(revision.source, "metadata", "labels", _HASH)
     return [p for p in own if hashed and fields.text(p, "metadata", "labels", _HASH) == hashed]
 
 
-def _of_deployment(deployment: Object, objects: Objects) -> list[Revision]:
+def _list_replica_set_revisions(deployment: Object, objects: Objects) -> list[Revision]:
     owned = [r for r in objects.get(kinds.REPLICA_SET.resource, ()) if owns(deployment, r)]
-    # A table has no numbers, only ages.
+    # kubectl tables have no revision numbers, so fall back to age.
     owned.sort(key=lambda r: (fields.text(r, "metadata", "creationTimestamp"), fields.name(r)), reverse=True)
-    numbered = sorted(((_number(r), r) for r in owned), key=lambda pair: -pair[0])
-    found: list[Revision] = []
-    for place, (number, replica_set) in enumerate(numbered):
+    numbered = sorted(((_revision_number(r), r) for r in owned), key=lambda pair: -pair[0])
+    history: list[Revision] = []
+    for index, (number, replica_set) in enumerate(numbered):
         since = fields.created(replica_set)
-        again = place == 0 and _is_older(replica_set, owned)
+        reused = index == 0 and _is_older(replica_set, owned)
         template = fields.mapping(replica_set, "spec", "template")
-        found.append(Revision(number, fields.name(replica_set), since, template, replica_set, again))
-    if found:
-        found[0] = replace(found[0], since=_date_rollout(deployment, found, objects))
-    return found
+        history.append(Revision(number, fields.name(replica_set), since, template, replica_set, reused))
+    if history:
+        history[0] = replace(history[0], since=_date_rollout(deployment, history, objects))
+    return history
 
 
 def _date_rollout(deployment: Object, known: Sequence[Revision], objects: Objects) -> datetime | None:
@@ -200,12 +200,12 @@ def _date_rollout(deployment: Object, known: Sequence[Revision], objects: Object
     if progressed is None:
         return None if newest.again else newest.since
     # The condition is updated by each step of the rollout and by its timeout; the first pod marks the start.
-    lag = (progressed - first_pod + _SLOW).total_seconds() if first_pod is not None else -1
+    lag = (progressed - first_pod + _MAX_KUBELET_LAG).total_seconds() if first_pod is not None else -1
     started = min(first_pod, progressed) if first_pod is not None and 0 <= lag <= 2 * seconds else None
     if newest.again or annotated:
         superseded = max((old.since for old in known[1:] if old.since is not None), default=None)
         return started if started is not None and (superseded is None or started > superseded) else progressed
-    reused = started is not None and newest.since is not None and started - newest.since > _SLOW
+    reused = started is not None and newest.since is not None and started - newest.since > _MAX_KUBELET_LAG
     return started if reused else newest.since
 
 
@@ -216,8 +216,8 @@ def _has_renumbered_revision(workload: Object, known: Sequence[Revision]) -> boo
 
 
 def _date_first_pod(revision: Revision, objects: Objects) -> datetime | None:
-    own = pods_of_revision(revision, objects.get(kinds.POD.resource, ()))
-    created = (fields.created(pod) for pod in own if fields.namespace(pod) == fields.namespace(revision.source))
+    members = pods_of_revision(revision, objects.get(kinds.POD.resource, ()))
+    created = (fields.created(pod) for pod in members if fields.namespace(pod) == fields.namespace(revision.source))
     return min(filter(None, created), default=None)
 
 
@@ -228,7 +228,7 @@ def _date_controller_revision(source: Object) -> datetime | None:
     return max(filter(None, (fields.created(source), *written)), default=None)
 
 
-def _of_controller_revisions(workload: Object, objects: Objects) -> list[Revision]:
+def _list_controller_revisions(workload: Object, objects: Objects) -> list[Revision]:
     owned = [r for r in objects.get(kinds.CONTROLLER_REVISION.resource, ()) if owns(workload, r)]
     numbered = sorted(owned, key=lambda r: -(fields.integer(r, "revision") or 0))
     return [
@@ -245,12 +245,12 @@ def _of_controller_revisions(workload: Object, objects: Objects) -> list[Revisio
 
 
 def _is_older(source: Object, others: Sequence[Object]) -> bool:
-    """Whether one of the others was made after it."""
-    made = fields.created(source)
-    return made is not None and any((fields.created(other) or made) > made for other in others)
+    """Return True if any of ``others`` was created after ``source``."""
+    created = fields.created(source)
+    return created is not None and any((fields.created(other) or created) > created for other in others)
 
 
-def _number(replica_set: Object) -> int:
+def _revision_number(replica_set: Object) -> int:
     annotations = fields.strings(replica_set, "metadata", "annotations")
-    written = next((annotations[key] for key in _REVISION_ANNOTATIONS if key in annotations), "")
-    return int(written) if written.isascii() and written.isdigit() and len(written) < 10 else 0
+    text = next((annotations[key] for key in _REVISION_ANNOTATIONS if key in annotations), "")
+    return int(text) if text.isascii() and text.isdigit() and len(text) < 10 else 0

@@ -1,4 +1,4 @@
-"""How much is gathered: everything for a diagnosis, little for a poll."""
+"""Scopes and limits for evidence collection, from a full diagnosis to a health poll."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from incident_commander.api import kinds
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 
-_OF_NAMESPACE: tuple[Kind, ...] = (
+_NAMESPACED_KINDS: tuple[Kind, ...] = (
     kinds.POD,
     kinds.REPLICA_SET,
     kinds.DEPLOYMENT,
@@ -36,7 +36,7 @@ _OF_NAMESPACE: tuple[Kind, ...] = (
     kinds.VERTICAL_POD_AUTOSCALER,
     kinds.LEASE,
 )
-_OF_CLUSTER: tuple[Kind, ...] = (
+_CLUSTER_KINDS: tuple[Kind, ...] = (
     kinds.NODE,
     kinds.NAMESPACE,
     kinds.PERSISTENT_VOLUME,
@@ -62,11 +62,10 @@ _POLLED_WITH: dict[str, tuple[Kind, ...]] = {
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """Which kinds are listed, and whether logs and metrics are read. Secrets are in no scope of a live cluster.
+    """The kinds, logs and metrics to collect. Agents' scopes never include Secrets.
 
-    ``surroundings``: also what the target lives on and with: what runs in kube-system for every namespace
-    (``listing``), the requests in its namespace and the load of its nodes (``surroundings``).
-    ``custom``: also custom resources, whatever their kinds, as far as the cluster can say which there are.
+    ``surroundings`` adds shared kube-system components (``listing``), and request and node metrics
+    (``namespace_queries``). ``custom`` adds all discoverable custom resources.
     """
 
     kinds: tuple[Kind, ...]
@@ -76,15 +75,15 @@ class Scope:
     custom: bool = False
 
     def covers(self, other: Scope) -> bool:
-        """Whether what was gathered for this is enough for the other."""
+        """Return True if this scope includes everything in ``other``."""
         flags = ("logs", "metrics", "surroundings", "custom")
         return set(other.kinds) <= set(self.kinds) and all(getattr(self, f) or not getattr(other, f) for f in flags)
 
 
-FULL = Scope(_OF_NAMESPACE + _OF_CLUSTER, surroundings=True, custom=True)
-"""For a diagnosis."""
+FULL = Scope(_NAMESPACED_KINDS + _CLUSTER_KINDS, surroundings=True, custom=True)
+"""The scope of a diagnosis."""
 
-_OF_DIAGNOSIS = frozenset(
+_DIAGNOSIS_ONLY_KINDS = frozenset(
     {
         kinds.API_SERVICE,
         kinds.CONFIG_MAP,
@@ -101,66 +100,66 @@ _OF_DIAGNOSIS = frozenset(
         kinds.VOLUME_ATTACHMENT,
     }
 )
-JUDGED = Scope(tuple(kind for kind in FULL.kinds if kind not in _OF_DIAGNOSIS), logs=False, surroundings=True)
-"""For a voter's own diagnosis: everything but what the diagnosis agent alone may read, such as logs."""
+JUDGED = Scope(tuple(kind for kind in FULL.kinds if kind not in _DIAGNOSIS_ONLY_KINDS), logs=False, surroundings=True)
+"""The scope of a voter's own diagnosis. Excludes logs and kinds that only the diagnosis agent may read."""
 
 RECORDED = Scope(
     (*FULL.kinds, kinds.SECRET, kinds.CLUSTER_ROLE, kinds.CLUSTER_ROLE_BINDING), surroundings=True, custom=True
 )
-"""For a recording, by a person with rights of his own. Of Secrets, names and keys are kept."""
+"""The scope of a bundle, captured with the user's permissions. Secrets retain only their names and keys."""
 
 
 def polling(target: TargetRef) -> Scope:
-    """For looking again: the target, and what tells its health. No logs, no metrics."""
-    own = kinds.kind_of(target.api_version, target.kind)
-    found = dict.fromkeys(((own,) if own is not None else ()) + _POLLED_WITH.get(target.kind, ()))
-    return Scope(tuple(found), logs=False, metrics=False)
+    """Return the minimal scope for polling the target's health, without logs or metrics."""
+    target_kind = kinds.kind_of(target.api_version, target.kind)
+    needed = dict.fromkeys(((target_kind,) if target_kind is not None else ()) + _POLLED_WITH.get(target.kind, ()))
+    return Scope(tuple(needed), logs=False, metrics=False)
 
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """Bounds of one gathering."""
+    """Limits for one evidence collection run."""
 
     seconds: float = 10.0
-    """For everything; what has not answered by then is a gap."""
+    """Overall timeout. Requests still pending are recorded as gaps."""
     concurrency: int = 8
     calls: int = 150
     objects_per_kind: int = 2000
     custom_kinds: int = 40
     """Kinds of custom resources that are listed, four at a time."""
     custom_seconds: float = 2.0
-    """For these lists, which are made beside the reading of logs and metrics."""
+    """Timeout for listing custom resources, which runs concurrently with log and metric reads."""
     bytes: int = 32 * 1024 * 1024
     sick_pods: int = 6
-    """Pods of the target whose logs are read."""
+    """Unhealthy pods of the target whose logs are read."""
     other_pods: int = 6
-    """Sick pods beside the target whose logs are read, and as many healthy ones that it calls."""
+    """Other unhealthy pods whose logs are read. Also the limit for healthy dependencies."""
     well_pods: int = 12
-    """Healthy pods, of different controllers, whose logs are read where the target has no sick one."""
+    """Healthy pods, one per controller, whose logs are read if the target has no unhealthy pod."""
     log_lines: int = 1000
-    """Of the end of one log."""
+    """Tail lines per log."""
     log_bytes: int = 256 * 1024
-    """Of the end of one log."""
+    """Tail bytes per log."""
     log_file_bytes: int = 128 * 1024 * 1024
-    """Of a recorded log that are read; of a larger one, samples are."""
+    """Bytes read per recorded log. Larger logs are sampled."""
     log_files_bytes: int = 256 * 1024 * 1024
-    """The same, of all recorded logs together."""
+    """Bytes read across all recorded logs."""
     logs_kept_bytes: int = 48 * 1024 * 1024
-    """Memory for what is kept of all recorded logs together."""
+    """Memory for the retained lines of all recorded logs."""
     history_seconds: int = 3600
     step_seconds: int = 15
     series: int = 1000
-    """Of one query."""
+    """Series per query."""
     gaps: int = 40
     versions: int = 500
-    """Of objects that changed, the newest."""
+    """Change journal versions, newest first."""
 
 
 DEFAULT_LIMITS = Limits()
-"""Bounds of a diagnosis."""
+"""Limits for an agent's diagnosis."""
 
 ASKED_LIMITS = Limits(seconds=30.0, log_lines=2000, log_bytes=512 * 1024)
-"""Bounds of a diagnosis that a person asked for, once: more of each log than agents read of every Incident."""
+"""Limits for an on-demand diagnosis, which reads more of each log than the agents do."""
 
 CAPTURE_LIMITS = Limits(
     seconds=60.0,
@@ -174,7 +173,7 @@ CAPTURE_LIMITS = Limits(
     log_lines=5000,
     log_bytes=1024 * 1024,
 )
-"""Bounds of taking a recording: somebody waits for it."""
+"""Limits for capturing a bundle interactively."""
 
 RECORDED_LIMITS = Limits(
     seconds=60.0,
@@ -186,4 +185,4 @@ RECORDED_LIMITS = Limits(
     log_lines=5000,
     log_bytes=1024 * 1024,
 )
-"""Bounds of reading a recording: no API server suffers from it."""
+"""Limits for reading a bundle, which puts no load on an API server."""

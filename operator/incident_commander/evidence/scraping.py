@@ -1,4 +1,4 @@
-"""Whether what an alert was made of is still measured. An alert also ends when nobody scrapes its series any more."""
+"""Check that an alert's input series are still scraped, since an alert also resolves when its data disappears."""
 
 from __future__ import annotations
 
@@ -14,68 +14,68 @@ from incident_commander.evidence import queries
 from incident_commander.evidence.promql import Selector, selectors
 from incident_commander.ports import Metrics, Query
 
-_SELECTORS = 6
-"""Of one expression, those that are asked about."""
+_MAX_SELECTORS = 6
+"""Maximum selectors checked per alert expression."""
 _LABELS = ("job", "instance", "metrics_path")
-"""Of a scrape target, as its series have them. The kubelet has several paths, each a target of its own."""
+"""Labels that identify a scrape target. Each kubelet metrics path is a separate target."""
 Source = tuple[str, ...]
-"""Their values. What a rule recorded has none."""
+"""The label values of a scrape target; all empty for a recording rule's series."""
 _RECORDED: Source = ("", "", "")
 
 
 async def lost_source(metrics: Metrics, alert: Alert, target: TargetRef | None, now: datetime) -> str:
-    """What fed the alert when it began and is not measured now, in words; empty where its silence means something.
+    """Describe an input of the alert that has disappeared since it fired; empty if all are still present.
 
-    Its expression tells what that is. Where it is not known, every job that was scraped then counts.
-    Raises ``MetricsUnavailable``.
+    Inputs come from the alert's expression. If that is unknown, every job that was up at the time is checked. Raises
+    ``MetricsUnavailable``.
     """
-    up = await _jobs_up(metrics, now)
+    up = await _query_up_jobs(metrics, now)
     if not up:
         return "Prometheus has no scrape target that is up"
-    fed: set[Source] = set()
-    for name, query in _feeding(alert, target):
-        before = await _sources(metrics, query, alert.starts_at)
-        if _RECORDED in before and _RECORDED not in await _sources(metrics, query, now):
-            return f"{name} is recorded no more"
-        fed |= before - {_RECORDED}
-    jobs = {source[0] for source in fed} or await _jobs_up(metrics, alert.starts_at)
+    inputs: set[Source] = set()
+    for name, query in _build_input_queries(alert, target):
+        before = await _query_sources(metrics, query, alert.starts_at)
+        if _RECORDED in before and _RECORDED not in await _query_sources(metrics, query, now):
+            return f"{name} is no longer recorded"
+        inputs |= before - {_RECORDED}
+    jobs = {source[0] for source in inputs} or await _query_up_jobs(metrics, alert.starts_at)
     if lost := sorted(jobs - up):
         return f"no target of scrape job {', '.join(lost[:3])} is up any more"
-    if down := sorted(fed & await _sources(metrics, _down(jobs), now)) if fed else []:
+    if down := sorted(inputs & await _query_sources(metrics, _build_down_query(jobs), now)) if inputs else []:
         return f"scrape target {down[0][1]} of job {down[0][0]} is down"
     return ""
 
 
-async def _jobs_up(metrics: Metrics, at: datetime) -> set[str]:
-    found = await metrics.query(queries.sources_up(), at)
-    return {series.labels.get("job", "") for series in found if series.points and series.points[-1][1] > 0}
+async def _query_up_jobs(metrics: Metrics, at: datetime) -> set[str]:
+    result = await metrics.query(queries.sources_up(), at)
+    return {series.labels.get("job", "") for series in result if series.points and series.points[-1][1] > 0}
 
 
-async def _sources(metrics: Metrics, query: Query, at: datetime) -> set[Source]:
-    found = await metrics.query(query, at)
-    return {tuple(series.labels.get(label, "") for label in _LABELS) for series in found if series.points}
+async def _query_sources(metrics: Metrics, query: Query, at: datetime) -> set[Source]:
+    result = await metrics.query(query, at)
+    return {tuple(series.labels.get(label, "") for label in _LABELS) for series in result if series.points}
 
 
-def _down(jobs: Iterable[str]) -> Query:
-    """The scrape targets of these jobs that do not answer."""
+def _build_down_query(jobs: Iterable[str]) -> Query:
+    """Build the query for these jobs' scrape targets that are down."""
     wanted = queries.matches("job", "|".join(re.escape(job) for job in sorted(jobs)))
     return Query("targets_down", f"up{{{wanted}}} == 0", {}, "targets")
 
 
-def _feeding(alert: Alert, target: TargetRef | None) -> Iterator[tuple[str, Query]]:
-    """For each kind of series that the alert's rule reads its name, and the question who is scraped for it.
+def _build_input_queries(alert: Alert, target: TargetRef | None) -> Iterator[tuple[str, Query]]:
+    """Yield each metric in the alert's expression, with a query for the scrape targets that provide it.
 
-    Prometheus writes the expression into ``generatorURL`` (``util/strutil``, ``TableLinkForExpression``).
+    Prometheus includes the expression in ``generatorURL`` (``util/strutil``, ``TableLinkForExpression``).
     """
-    written = parse_qs(urlsplit(alert.generator_url).query).get("g0.expr", [""])[0]
+    expression = parse_qs(urlsplit(alert.generator_url).query).get("g0.expr", [""])[0]
     try:
-        found = selectors(written) if written else ()
+        parsed = selectors(expression) if expression else ()
     except QueryRefused:
         return
-    for selector in dict.fromkeys(found[:_SELECTORS]):
-        name = selector.metric or "what its rule reads"
+    for selector in dict.fromkeys(parsed[:_MAX_SELECTORS]):
+        name = selector.metric or "the alert's input series"
         if not name.startswith("ALERTS"):
-            wanted = ",".join([*_matchers(selector), *_about(alert, target)])
+            wanted = ",".join([*_matchers(selector), *_object_matchers(alert, target)])
             yield (
                 name,
                 Query("scraped_for", f"count by ({', '.join(_LABELS)}) ({{{wanted}}})", {"metric": name}, "series"),
@@ -88,8 +88,8 @@ def _matchers(selector: Selector) -> Iterator[str]:
         yield f'{label}{matcher.operator}"{queries.escape(matcher.value)}"'
 
 
-def _about(alert: Alert, target: TargetRef | None) -> Iterator[str]:
-    """Matches series of the alert's object, and those without such a label."""
+def _object_matchers(alert: Alert, target: TargetRef | None) -> Iterator[str]:
+    """Yield matchers that select the alert's object, and also series that lack the label."""
     for label in queries.IDENTIFYING_LABELS:
         value = alert.labels.get(label)
         if value and label == "pod" and target is not None and target.kind in queries.KINDS_WITH_PODS:

@@ -41,75 +41,75 @@ _FIELDS: Mapping[str, frozenset[str]] = {
 
 @dataclass(frozen=True, slots=True)
 class Requirement:
-    """``key`` must (or must not, when ``negated``) have one of ``values``; None asks for existence only."""
+    """``key`` must (or must not, when ``negated``) have one of ``values``; None tests only existence."""
 
     key: str
     values: frozenset[str] | None
     negated: bool
 
     def holds(self, labels: Mapping[str, str]) -> bool:
-        """Whether a label set satisfies it. An absent key satisfies every negation."""
+        """Return True if the labels satisfy the requirement. An absent key satisfies every negation."""
         present = self.key in labels
         matched = present and (self.values is None or labels[self.key] in self.values)
         return matched != self.negated
 
 
 def parse_labels(text: str) -> list[Requirement]:
-    """The requirements of a label selector. Raises ``Invalid`` for text that is none."""
-    return [_requirement(part.strip(), text) for part in _SPLIT.split(text) if part.strip()]
+    """Parse a label selector. Raises ``Invalid`` on a syntax error."""
+    return [_parse_requirement(part.strip(), text) for part in _SPLIT.split(text) if part.strip()]
 
 
 def matches_labels(obj: Object, requirements: list[Requirement]) -> bool:
-    """Whether an object's labels satisfy all requirements."""
+    """Return True if an object's labels satisfy all requirements."""
     labels = fields.strings(obj, "metadata", "labels")
     return all(requirement.holds(labels) for requirement in requirements)
 
 
 def matches_selector(labels: Mapping[str, str], selector: Mapping[str, Any] | None) -> bool:
-    """A ``metav1.LabelSelector``. None matches nothing, an empty one everything."""
+    """Evaluate a ``metav1.LabelSelector``. None matches nothing; an empty selector matches everything."""
     if selector is None or any(labels.get(key) != v for key, v in fields.strings(selector, "matchLabels").items()):
         return False
     return all(holds(expression, labels) for expression in fields.items(selector, "matchExpressions"))
 
 
 def holds(expression: Mapping[str, Any], labels: Mapping[str, str]) -> bool:
-    """Whether one expression is met, with the operators of pods, volumes and nodes; one that is not known is not."""
+    """Evaluate one ``matchExpressions`` entry. An unknown operator never matches."""
     key, operator, values = (
         fields.text(expression, "key"),
         fields.text(expression, "operator"),
         fields.words(expression, "values"),
     )
-    found = labels.get(key)
+    actual = labels.get(key)
     if operator in ("In", "NotIn"):
-        return (found in values) == (operator == "In")
+        return (actual in values) == (operator == "In")
     if operator in ("Exists", "DoesNotExist"):
         return (key in labels) == (operator == "Exists")
-    if operator in ("Gt", "Lt") and found is not None and values:
+    if operator in ("Gt", "Lt") and actual is not None and values:
         try:
-            return int(found) > int(values[0]) if operator == "Gt" else int(found) < int(values[0])
+            return int(actual) > int(values[0]) if operator == "Gt" else int(actual) < int(values[0])
         except ValueError:
             return False
     return False
 
 
 def parse_fields(kind: Kind, text: str) -> list[tuple[str, str, bool]]:
-    """(path, value, wanted equal) of a field selector. Raises ``Invalid`` for a field that the kind does not offer."""
-    known = _FIELDS.get(kind.resource, frozenset()) | {"metadata.name"}
+    """Parse a field selector into (path, value, must be equal). Raises ``Invalid`` for an unsupported field."""
+    supported = _FIELDS.get(kind.resource, frozenset()) | {"metadata.name"}
     if kind.namespaced:
-        known |= {"metadata.namespace"}
-    found = []
+        supported |= {"metadata.namespace"}
+    terms = []
     for part in text.split(","):
         match = _EQUAL.fullmatch(part.strip())
         if match is None:
             raise errors.Invalid(f"invalid field selector: {part!r}", status=400, reason="BadRequest")
-        if match["key"] not in known:
+        if match["key"] not in supported:
             raise errors.Invalid(_unknown_field(kind, match["key"]), status=400, reason="BadRequest")
-        found.append((match["key"], match["value"], match["op"] != "!="))
-    return found
+        terms.append((match["key"], match["value"], match["op"] != "!="))
+    return terms
 
 
 def matches_fields(obj: Object, wanted: list[tuple[str, str, bool]]) -> bool:
-    """Whether an object's fields are as wanted; an absent field is the empty text."""
+    """Return True if an object matches a parsed field selector. An absent field equals the empty string."""
     return all((_text(fields.value(obj, *path.split("."))) == value) == equal for path, value, equal in wanted)
 
 
@@ -125,15 +125,15 @@ def _text(value: Any) -> str:
     return str(value).lower() if isinstance(value, bool) else str(value)
 
 
-def _requirement(part: str, whole: str) -> Requirement:
-    found = _SET.fullmatch(part)
-    if found is not None:
-        values = frozenset(value.strip() for value in found["values"].split(","))
-        return Requirement(found["key"], values, found["op"] == "notin")
-    found = _EQUAL.fullmatch(part)
-    if found is not None:
-        return Requirement(found["key"], frozenset({found["value"]}), found["op"] == "!=")
+def _parse_requirement(part: str, selector: str) -> Requirement:
+    match = _SET.fullmatch(part)
+    if match is not None:
+        values = frozenset(value.strip() for value in match["values"].split(","))
+        return Requirement(match["key"], values, match["op"] == "notin")
+    match = _EQUAL.fullmatch(part)
+    if match is not None:
+        return Requirement(match["key"], frozenset({match["value"]}), match["op"] == "!=")
     name = part.removeprefix("!").strip()
     if not re.fullmatch(r"[\w./-]+", name):
-        raise errors.Invalid(f"unable to parse requirement {part!r} of {whole!r}", status=400, reason="BadRequest")
+        raise errors.Invalid(f"unable to parse requirement {part!r} of {selector!r}", status=400, reason="BadRequest")
     return Requirement(name, None, part.startswith("!"))

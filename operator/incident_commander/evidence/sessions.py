@@ -1,4 +1,4 @@
-"""Who has most sessions of a database, by the figures of its exporter."""
+"""Identify the client that holds most of a PostgreSQL database's sessions, from exporter metrics."""
 
 from __future__ import annotations
 
@@ -13,20 +13,21 @@ from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.namespace_queries import DATABASE_SESSIONS, SESSION_LIMIT, SESSIONS
 from incident_commander.ports import Series
 
-_OPEN = "idle in transaction"
+_IDLE_IN_TRANSACTION = "idle in transaction"
 """A state, with or without "(aborted)": https://www.postgresql.org/docs/current/monitoring-stats.html"""
-_LOOKS = 3
-"""Samples in a row in which none was given back: a transaction that works is over sooner."""
-_LEAST = 5
-_LATELY = timedelta(minutes=5)
-"""The last look may be so old: an exporter may get no connection itself."""
+_LEAK_SAMPLES = 3
+"""Consecutive non-decreasing samples that indicate a leak. Normal transactions finish sooner."""
+_MIN_SESSIONS = 5
+_MAX_SAMPLE_AGE = timedelta(minutes=5)
+"""Older samples are accepted because the exporter itself may be unable to connect."""
 
 
 @dataclass(frozen=True, slots=True)
 class Holder:
-    """``name``: as a workload would be called. ``exporter``: the pod that tells it.
+    """The client that holds most sessions. ``name`` is normalised like a workload name.
 
-    ``leaks``: they are in transactions, and do not get fewer. ``limit`` 0: not known.
+    ``exporter`` is the reporting pod. ``leaks`` means that the sessions are idle in transaction and not decreasing.
+    ``limit`` is ``max_connections``, or 0 if unknown.
     """
 
     name: str
@@ -38,39 +39,43 @@ class Holder:
     cited: Citation
 
     def fills(self, share: float) -> bool:
-        """Whether it leaks, and the database is known to be so full."""
+        """Return True if the client leaks sessions and usage is at least the fraction ``share`` of the limit."""
         return self.leaks and self.total >= share * self.limit > 0
 
 
 def holders(evidence: Evidence, namespace: str) -> Iterator[Holder]:
-    """For each exporter: who has more than half of the sessions, in one state."""
+    """Return, per exporter, the client that holds over half of all sessions in a single state."""
     by_pod: dict[str, list[tuple[str, Series]]] = {}
-    since = (evidence.captured_at - _LATELY).timestamp()
+    since = (evidence.captured_at - _MAX_SAMPLE_AGE).timestamp()
     for name in (DATABASE_SESSIONS, SESSION_LIMIT, *SESSIONS):
-        for one in evidence.series.get(name, ()):
-            if one.points and one.points[-1][0] >= since and one.labels.get("namespace", namespace) == namespace:
-                by_pod.setdefault(one.labels.get("pod", ""), []).append((name, one))
-    return filter(None, (_holder(pod, known) for pod, known in by_pod.items()))
+        for series in evidence.series.get(name, ()):
+            if (
+                series.points
+                and series.points[-1][0] >= since
+                and series.labels.get("namespace", namespace) == namespace
+            ):
+                by_pod.setdefault(series.labels.get("pod", ""), []).append((name, series))
+    return filter(None, (_find_holder(pod, group) for pod, group in by_pod.items()))
 
 
-def _holder(exporter: str, known: list[tuple[str, Series]]) -> Holder | None:
-    """A user's name counts only where the application gives none: a person may have his password."""
-    last = max(one.points[-1][0] for _, one in known)
-    now = [(name, one) for name, one in known if one.points[-1][0] == last and "state" in one.labels]
-    if not now:
+def _find_holder(exporter: str, group: list[tuple[str, Series]]) -> Holder | None:
+    """Find the dominant client. The application name is preferred, since database users can be shared."""
+    last = max(series.points[-1][0] for _, series in group)
+    current = [(name, series) for name, series in group if series.points[-1][0] == last and "state" in series.labels]
+    if not current:
         return None
-    name, most = max(now, key=lambda named: named[1].points[-1][1])
-    count, total = round(most.points[-1][1]), round(sum(one.points[-1][1] for _, one in now))
-    if count < _LEAST or 2 * count <= total:
+    name, largest = max(current, key=lambda pair: pair[1].points[-1][1])
+    count, total = round(largest.points[-1][1]), round(sum(series.points[-1][1] for _, series in current))
+    if count < _MIN_SESSIONS or 2 * count <= total:
         return None
-    lately = [value for _, value in most.points[-_LOOKS:]]
-    stays = len(lately) == _LOOKS and all(0 < one <= later for one, later in pairwise(lately))
+    recent = [value for _, value in largest.points[-_LEAK_SAMPLES:]]
+    sustained = len(recent) == _LEAK_SAMPLES and all(0 < earlier <= later for earlier, later in pairwise(recent))
     return Holder(
-        (most.labels.get("application_name") or most.labels.get("usename", "")).lower().replace("_", "-"),
+        (largest.labels.get("application_name") or largest.labels.get("usename", "")).lower().replace("_", "-"),
         exporter,
         count,
         total,
-        limit=round(max((one.points[-1][1] for _, one in known if "state" not in one.labels), default=0)),
-        leaks=stays and most.labels["state"].startswith(_OPEN),
-        cited=citing.of_series(name, most, f"{count} sessions"),
+        limit=round(max((series.points[-1][1] for _, series in group if "state" not in series.labels), default=0)),
+        leaks=sustained and largest.labels["state"].startswith(_IDLE_IN_TRANSACTION),
+        cited=citing.of_series(name, largest, f"{count} sessions"),
     )

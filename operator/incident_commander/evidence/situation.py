@@ -1,7 +1,6 @@
-"""The current objects that an action looks at, read fresh from the API server.
+"""Read the objects that an action needs, directly from the API server.
 
-Resolution, the voters and the executor all read through this one function, so that with equal objects they
-compute equal steps.
+The resolution agent, the voters and the executor share this function, so the same objects yield the same steps.
 """
 
 from __future__ import annotations
@@ -33,17 +32,17 @@ _HISTORY: dict[str, Kind] = {
     "StatefulSet": kinds.CONTROLLER_REVISION,
     "DaemonSet": kinds.CONTROLLER_REVISION,
 }
-_BESIDE: dict[str, tuple[Kind, ...]] = {
+_RELATED_KINDS: dict[str, tuple[Kind, ...]] = {
     **{kind: (history, kinds.SERVICE, kinds.NETWORK_POLICY) for kind, history in _HISTORY.items()},
     "ConfigMap": WORKLOAD_KINDS,
     "Service": WORKLOAD_KINDS,
     "PersistentVolumeClaim": WORKLOAD_KINDS,
 }
-"""What is listed of the target's namespace."""
-_REVERTED = (kinds.CONFIG_MAP, kinds.SERVICE, kinds.HORIZONTAL_POD_AUTOSCALER, kinds.CRON_JOB)
-"""What RevertChange acts on, besides workloads that were scaled."""
-_READ = frozenset({*JUDGED.kinds, *_REVERTED})
-"""What those who plan, vote and act may read. To ask for more would put refusals into the cluster's audit log."""
+"""Kinds listed in the target's namespace, by target kind."""
+_REVERTIBLE_KINDS = (kinds.CONFIG_MAP, kinds.SERVICE, kinds.HORIZONTAL_POD_AUTOSCALER, kinds.CRON_JOB)
+"""Kinds that RevertChange supports, in addition to scaled workloads."""
+_READABLE_KINDS = frozenset({*JUDGED.kinds, *_REVERTIBLE_KINDS})
+"""Kinds that the planner, voters and executor may read. Requesting others would add denials to the audit log."""
 _SCALABLE = frozenset({"Deployment", "StatefulSet", "ReplicaSet"})
 _RUNS_PODS = frozenset({"Deployment", "StatefulSet", "DaemonSet", "ReplicaSet", "Job"})
 _MAX_CALLER_CONFIG_MAPS = 32
@@ -51,57 +50,57 @@ _CLUSTER_CA = "kube-root-ca.crt"
 """Projected into every pod, and maintained by Kubernetes."""
 
 
-_Question = Coroutine[Any, Any, list[Object]]
+_ListRequest = Coroutine[Any, Any, list[Object]]
 
 
 async def read_situation(
     cluster: Cluster, target: TargetRef, changes: ChangeHistory | None = None, *, with_config: bool = False
 ) -> Situation:
-    """The target and what belongs to it. ``changes``: what remembers changes, where somebody does.
+    """Read the target and its related objects. ``changes`` is the change journal, if there is one.
 
-    ``with_config`` also reads the ConfigMaps of its pods; that permission comes with the action RevertChange.
-    Raises ``NotFound`` when the target (or its kind) does not exist, and any other ``ClusterError`` as it is:
-    an action must never be computed from half of the objects.
+    ``with_config`` also reads the pods' ConfigMaps; that permission comes with the RevertChange action. Raises
+    ``NotFound`` if the target or its kind does not exist, and propagates any other ``ClusterError``, because an action
+    must never be computed from partial data.
     """
     kind = kinds.kind_of(target.api_version, target.kind)
-    if kind is None or (kind not in _READ and kind.group != GROUP):
-        return _named(target, kind)
+    if kind is None or (kind not in _READABLE_KINDS and kind.group != GROUP):
+        return _build_metadata_only(target, kind)
     obj = await cluster.get(kind, target.namespace if kind.namespaced else None, target.name)
     obj = kind.body(**obj)
     namespace = target.namespace
     history = _HISTORY.get(target.kind)
-    questions: dict[Kind, _Question] = {
-        beside: cluster.list(beside, namespace) for beside in _BESIDE.get(target.kind, ())
+    requests: dict[Kind, _ListRequest] = {
+        related_kind: cluster.list(related_kind, namespace) for related_kind in _RELATED_KINDS.get(target.kind, ())
     }
     if target.kind in _RUNS_PODS:
-        questions[kinds.POD] = cluster.list(kinds.POD, namespace)
+        requests[kinds.POD] = cluster.list(kinds.POD, namespace)
     if target.kind == "Pod":
-        questions |= {kinds.POD: _siblings(cluster, obj), kinds.SERVICE: cluster.list(kinds.SERVICE, namespace)}
+        requests |= {kinds.POD: _read_siblings(cluster, obj), kinds.SERVICE: cluster.list(kinds.SERVICE, namespace)}
     if target.kind == "Node":
-        of_node = cluster.list(kinds.POD, fields=f"spec.nodeName={target.name}")
-        questions |= {kinds.NODE: cluster.list(kinds.NODE), kinds.POD: of_node}
+        node_pods = cluster.list(kinds.POD, fields=f"spec.nodeName={target.name}")
+        requests |= {kinds.NODE: cluster.list(kinds.NODE), kinds.POD: node_pods}
     if target.kind == "PersistentVolumeClaim":
-        questions[kinds.STORAGE_CLASS] = _storage_class(cluster, obj)
+        requests[kinds.STORAGE_CLASS] = _read_storage_class(cluster, obj)
     if target.kind in _SCALABLE:
-        questions[kinds.HORIZONTAL_POD_AUTOSCALER] = _scalers(cluster, target)
+        requests[kinds.HORIZONTAL_POD_AUTOSCALER] = _read_autoscalers(cluster, target)
     if namespace is not None and kind.namespaced:
-        questions[kinds.POD_DISRUPTION_BUDGET] = cluster.list(kinds.POD_DISRUPTION_BUDGET, namespace)
-    answers = await _together(cluster, questions.values())
-    above = await _above(cluster, obj)
-    related = {asked.resource: found for asked, found in zip(questions, answers, strict=True)}
+        requests[kinds.POD_DISRUPTION_BUDGET] = cluster.list(kinds.POD_DISRUPTION_BUDGET, namespace)
+    responses = await _run_requests(cluster, requests.values())
+    ancestors = await _read_owners(cluster, obj)
+    related = {requested.resource: items for requested, items in zip(requests, responses, strict=True)}
     callers: list[Dependant] = []
     if history is not None:
         callers = await _read_callers(cluster, obj, related, with_config)
-        related[history.resource] = [o for o in related[history.resource] if _owned_by(o, obj)]
+        related[history.resource] = [o for o in related[history.resource] if _is_owned_by(o, obj)]
     if target.kind in _RUNS_PODS:
         owners = [obj, *related.get(kinds.REPLICA_SET.resource, [])]
         pods = related[kinds.POD.resource]
-        related[kinds.POD.resource] = [p for p in pods if any(_owned_by(p, o) for o in owners)]
-    for kind_above, found_above in above:
-        related[kind_above.resource] = [*related.get(kind_above.resource, []), found_above]
+        related[kinds.POD.resource] = [p for p in pods if any(_is_owned_by(p, o) for o in owners)]
+    for owner_kind, owner in ancestors:
+        related[owner_kind.resource] = [*related.get(owner_kind.resource, []), owner]
     resize = target.kind == "Pod" and await cluster.offers(kinds.POD, "resize")
-    reverted = kind in _REVERTED or (target.kind in _SCALABLE and may_be_by_hand(obj))
-    versions = await _versions(changes, kind, obj) if changes is not None and reverted else None
+    revertible = kind in _REVERTIBLE_KINDS or (target.kind in _SCALABLE and may_be_by_hand(obj))
+    versions = await _read_versions(changes, kind, obj) if changes is not None and revertible else None
     sources = [source for source in read_by(pod_spec(obj)) if source[1] != _CLUSTER_CA]
     config_maps = await _read_config_maps(cluster, namespace, sources) if with_config else []
     return Situation(
@@ -112,7 +111,7 @@ async def read_situation(
         callers=callers,
         config_maps=[kinds.CONFIG_MAP.body(metadata=config["metadata"]) for config in config_maps],
         config_versions={
-            fields.name(config): await _versions(changes, kinds.CONFIG_MAP, config) or ()
+            fields.name(config): await _read_versions(changes, kinds.CONFIG_MAP, config) or ()
             for config in config_maps
             if changes is not None
         },
@@ -130,7 +129,7 @@ async def _read_callers(cluster: Cluster, workload: Object, listed: Objects, wit
     if not find_clients(services, listed, Dependency.CALLER):
         return []
     missing = [kind for kind in WORKLOAD_KINDS if kind.resource not in listed]
-    lists = await _together(cluster, [cluster.list(kind, fields.namespace(workload)) for kind in missing])
+    lists = await _run_requests(cluster, [cluster.list(kind, fields.namespace(workload)) for kind in missing])
     objects = {**listed, **{kind.resource: items for kind, items in zip(missing, lists, strict=True)}}
     return find_clients(services, objects, Dependency.CALLER)
 
@@ -146,7 +145,10 @@ async def _read_config_maps(cluster: Cluster, namespace: str | None, sources: Se
 
 
 async def _read_switched_config(cluster: Cluster, workload: Object, related: Objects) -> dict[str, Mapping[str, str]]:
-    """Kustomize and users of immutable ConfigMaps deliver an edit as a ConfigMap with a new name."""
+    """Read the ConfigMaps that differ between revisions.
+
+    With Kustomize or immutable ConfigMaps, an edit arrives as a ConfigMap with a new name.
+    """
     current = set(read_by(pod_spec(workload)))
     switched = {
         s for revision in revisions(workload, related) for s in current ^ set(read_by(pod_spec(revision.template)))
@@ -176,34 +178,34 @@ async def _read_secret_edits(
     return edits
 
 
-async def _versions(changes: ChangeHistory, kind: Kind, obj: Object) -> Sequence[Version] | None:
+async def _read_versions(changes: ChangeHistory, kind: Kind, obj: Object) -> Sequence[Version] | None:
     try:
         return await changes.versions(kind, fields.namespace(obj) or None, fields.name(obj))
     except Forbidden:
         return None
 
 
-def _named(target: TargetRef, known: Kind | None) -> Situation:
-    """Of a custom resource, a Secret, a Role: nothing acts on it, and people are told of it by its name."""
+def _build_metadata_only(target: TargetRef, known: Kind | None) -> Situation:
+    """Build a metadata-only Situation for a kind that no action supports, such as a Secret or custom resource."""
     kind = known or kinds.custom_kind(target.api_version, target.kind)
     if kind is None:
-        raise NotFound(f"{target}: kind {target.kind} of {target.api_version} is not one this operator knows")
-    told = {"name": target.name, "namespace": target.namespace, "uid": target.uid}
-    return Situation(target=kind.body(metadata={key: value for key, value in told.items() if value}), related={})
+        raise NotFound(f"{target}: kind {target.kind} of {target.api_version} is not supported by this operator")
+    metadata = {"name": target.name, "namespace": target.namespace, "uid": target.uid}
+    return Situation(target=kind.body(metadata={key: value for key, value in metadata.items() if value}), related={})
 
 
-async def _together(cluster: Cluster, questions: Collection[_Question]) -> list[list[Object]]:
+async def _run_requests(cluster: Cluster, requests: Collection[_ListRequest]) -> list[list[Object]]:
     if not isinstance(cluster, Immediate):
-        return await asyncio.gather(*questions)
+        return await asyncio.gather(*requests)
     try:
-        return [await question for question in questions]
+        return [await request for request in requests]
     finally:
-        for question in questions:
-            question.close()  # those after one that failed were never begun
+        for request in requests:
+            request.close()  # requests after a failed one were never awaited
 
 
-async def _scalers(cluster: Cluster, target: TargetRef) -> list[Object]:
-    """The HorizontalPodAutoscalers of the target."""
+async def _read_autoscalers(cluster: Cluster, target: TargetRef) -> list[Object]:
+    """Return the HorizontalPodAutoscalers that scale the target."""
     return [
         hpa
         for hpa in await cluster.list(kinds.HORIZONTAL_POD_AUTOSCALER, target.namespace)
@@ -212,35 +214,35 @@ async def _scalers(cluster: Cluster, target: TargetRef) -> list[Object]:
     ]
 
 
-async def _above(cluster: Cluster, obj: Object) -> list[tuple[Kind, Object]]:
-    """Who a person would have labelled: the controllers above the object, or the workload that an HPA scales.
+async def _read_owners(cluster: Cluster, obj: Object) -> list[tuple[Kind, Object]]:
+    """Read the object's chain of controllers, or an HPA's scale target, since users put labels there.
 
-    One that does not exist (any more) ends the climb.
+    The chain stops at an owner that does not exist.
     """
-    found: list[tuple[Kind, Object]] = []
-    ref = _reference_above(obj)
-    while ref is not None and len(found) < MAX_CLIMB:
+    owners: list[tuple[Kind, Object]] = []
+    ref = _parent_reference(obj)
+    while ref is not None and len(owners) < MAX_CLIMB:
         kind = kinds.kind_of(ref.api_version, ref.kind)
         if kind is None or not kind.namespaced:
-            break  # a static pod is its kubelet's
+            break  # a static pod is owned by its Node
         try:
-            above = await cluster.get(kind, fields.namespace(obj), ref.name)
+            owner = await cluster.get(kind, fields.namespace(obj), ref.name)
         except NotFound:
             break
-        above = kind.body(**above)
-        found.append((kind, above))
-        ref = controller(above)
-    return found
+        owner = kind.body(**owner)
+        owners.append((kind, owner))
+        ref = controller(owner)
+    return owners
 
 
-def _reference_above(obj: Object) -> Owner | None:
+def _parent_reference(obj: Object) -> Owner | None:
     scaled = fields.mapping(obj, "spec", "scaleTargetRef")
     if fields.text(obj, "kind") == "HorizontalPodAutoscaler" and scaled:
         return Owner(fields.text(scaled, "apiVersion"), fields.text(scaled, "kind"), fields.text(scaled, "name"), "")
     return controller(obj)
 
 
-async def _storage_class(cluster: Cluster, claim: Object) -> list[Object]:
+async def _read_storage_class(cluster: Cluster, claim: Object) -> list[Object]:
     name = fields.text(claim, "spec", "storageClassName")
     if not name:
         return []
@@ -250,8 +252,8 @@ async def _storage_class(cluster: Cluster, claim: Object) -> list[Object]:
         return []
 
 
-async def _siblings(cluster: Cluster, pod: Object) -> list[Object]:
-    """The pods of the same controller, the pod itself among them."""
+async def _read_siblings(cluster: Cluster, pod: Object) -> list[Object]:
+    """Return all pods of the pod's controller, including the pod itself."""
     meta = pod["metadata"]
     owner = next((o for o in meta.get("ownerReferences", []) if o.get("controller")), None)
     if owner is None:
@@ -263,6 +265,6 @@ async def _siblings(cluster: Cluster, pod: Object) -> list[Object]:
     ]
 
 
-def _owned_by(obj: Object, owner: Object) -> bool:
+def _is_owned_by(obj: Object, owner: Object) -> bool:
     uid = owner["metadata"].get("uid")
     return any(o.get("uid") == uid and o.get("controller") for o in obj["metadata"].get("ownerReferences", []))

@@ -1,7 +1,7 @@
-"""Log records that are JSON objects: what they say, and how they are shortened without losing it.
+"""Extract messages from structured log records, and shorten records without losing them.
 
-pino, winston, bunyan, zap, logrus, slog, zerolog, structlog, Serilog, logback: each writes one object on a line, and
-the request or the context often stands before the message, longer than what can be shown.
+JSON loggers (pino, winston, bunyan, zap, logrus, slog, zerolog, structlog, Serilog, logback) often write a long request
+context before the message, so plain truncation would drop it.
 """
 
 from __future__ import annotations
@@ -14,10 +14,10 @@ from typing import Any
 from incident_commander.evidence.redaction.redactor import Redactor
 
 LARGEST = 32 * 1024
-"""Characters of a line that is taken apart."""
+"""Maximum length of a line that is parsed."""
 
-_BEGINS = re.compile(r"[^{\"]{0,160}(?=\{\s*\")")
-"""What a container runtime or a logger may write before the record: time, stream, level."""
+_PREFIX = re.compile(r"[^{\"]{0,160}(?=\{\s*\")")
+"""An optional prefix from the container runtime or logger: timestamp, stream, level."""
 _ERRORS = ("err", "error", "exception", "exc", "cause", "@x", "innerException", "inner", "error.message", "attr")
 _ERRORS_TEXT = (
     "error.message",
@@ -29,68 +29,73 @@ _ERRORS_TEXT = (
     "detail",
 )
 _MESSAGES = ("message", "msg", "@m", "@mt", "event", "log", "text", "txt", "body", "reason")
-_TRACED = ("exc_info", "stack_trace", "stackTrace", "stack", "error.stack_trace", "exception.stacktrace")
+_TRACE_KEYS = ("exc_info", "stack_trace", "stackTrace", "stack", "error.stack_trace", "exception.stacktrace")
 _TRACES = re.compile(r"stack|trace|exc_info|backtrace", re.IGNORECASE)
 _LOGFMT = re.compile(r'(?<!\S)([A-Za-z][\w.]{0,40})=("(?:[^"\\]|\\.)*"|[^\s"]*)')
-_DEEPEST = 6
+_MAX_DEPTH = 6
 _REDACTOR = Redactor()
-_CUT = "…"
-_CUT_WRITTEN = 6
-"""Characters of it in JSON, where that escapes it."""
-_LEAST = 24
-"""Characters that are left of a value that is shortened."""
+_ELLIPSIS = "…"
+_ESCAPED_ELLIPSIS_LENGTH = 6
+"""Length of the ellipsis when escaped in JSON."""
+_MIN_VALUE_LENGTH = 24
+"""Minimum length to which a value is shortened."""
 
 
 def message_of(line: str, limit: int = 400) -> str:
-    """What the record on a line says, the innermost error first; of a line that is none, the line itself.
+    """Return a structured record's messages, innermost error first, or the line itself if it is unstructured.
 
-    At most ``limit`` characters, shortened in the middle.
+    The result is shortened in the middle to ``limit`` characters.
     """
     record = record_of(line)
-    said = list(dict.fromkeys(_said(record, 0))) if record is not None else []
-    return shortened("; ".join(said) if said else line.strip(), limit)
+    messages = list(dict.fromkeys(_extract_messages(record, 0))) if record is not None else []
+    return shortened("; ".join(messages) if messages else line.strip(), limit)
 
 
 def parts_of(line: str) -> list[str]:
-    """Each line of each message of the record on a line, those of its errors first; of another line the line itself."""
+    """Return every line of a structured record's messages, errors first, or the line itself if unstructured."""
     record = record_of(line)
-    texts = _texts(record, 0) if record is not None else (line,)
+    texts = _walk_texts(record, 0) if record is not None else (line,)
     return [part.strip() for text in texts for part in text.splitlines() if part.strip()]
 
 
 def shortened(text: str, limit: int) -> str:
-    """The beginning and the end, where the text is longer. Secrets go first: half of one is not recognised any more."""
+    """Shorten a text in the middle to ``limit``. Secrets are redacted first, since a cut secret is undetectable."""
     if len(text) <= limit or len(text := _REDACTOR.text(text)) <= limit:
         return text
     head = (limit - 1) * 2 // 3
-    return f"{text[:head]}{_CUT}{text[len(text) - (limit - 1 - head) :]}"
+    return f"{text[:head]}{_ELLIPSIS}{text[len(text) - (limit - 1 - head) :]}"
 
 
 def abridged(line: str, limit: int) -> str | None:
-    """The record on a line in at most ``limit`` characters, as JSON with the same keys in the same order.
+    """Shorten a JSON log line to ``limit`` characters, preserving its keys and their order.
 
-    What is no message goes first, the longest first, stack traces among it; messages are shortened last. None: the line
-    is no JSON record, or one that cannot be made so short.
+    Other fields and stack traces are shortened before messages, longest first. Returns None if the line is not JSON or
+    cannot be shortened enough.
     """
-    before, record = _taken_apart(line)
+    prefix, record = _split_json(line)
     if record is None:
         return None
-    dumped = _Dumped(line)
-    for kept in (_LEAST, 8):
-        for values in (_others(record, (dict, list)), _traces(record, 0), _others(record, str), _messages(record, 0)):
-            # Half of an id or a time gains little, and is of no use.
-            long = [(at, key) for at, key in values if not isinstance(at[key], str) or len(at[key]) > 2 * kept]
-            for holder, key in sorted(long, key=lambda place: -len(dumped.text(place[0][place[1]]))):
-                over = len(before) + len(dumped.text(record)) - limit
-                if over <= 0:
-                    return before + dumped.text(record)
-                holder[key] = _smaller(holder[key], over, kept)
-    shown = before + dumped.text(record)
+    encoder = _Encoder(line)
+    for min_length in (_MIN_VALUE_LENGTH, 8):
+        for values in (
+            _locate_other_fields(record, (dict, list)),
+            _locate_traces(record, 0),
+            _locate_other_fields(record, str),
+            _locate_messages(record, 0),
+        ):
+            # Leave short values such as IDs and timestamps intact.
+            long = [(at, key) for at, key in values if not isinstance(at[key], str) or len(at[key]) > 2 * min_length]
+            for holder, key in sorted(long, key=lambda slot: -len(encoder.text(slot[0][slot[1]]))):
+                excess = len(prefix) + len(encoder.text(record)) - limit
+                if excess <= 0:
+                    return prefix + encoder.text(record)
+                holder[key] = _shrink_value(holder[key], excess, min_length)
+    shown = prefix + encoder.text(record)
     return shown if len(shown) <= limit else None
 
 
-class _Dumped:
-    """Written as the line is: with spaces or without, with characters or their escapes."""
+class _Encoder:
+    """A JSON encoder that reproduces the spacing and Unicode escaping of the original line."""
 
     def __init__(self, line: str) -> None:
         self._separators = (", ", ": ") if '": ' in line else (",", ":")
@@ -100,74 +105,78 @@ class _Dumped:
         return json.dumps(value, separators=self._separators, ensure_ascii=self._ascii)
 
 
-def _smaller(value: Any, over: int, least: int) -> Any:
+def _shrink_value(value: Any, excess: int, min_length: int) -> Any:
     if not isinstance(value, str):
-        return value if isinstance(value, (int, float)) or value is None else _CUT
-    return shortened(value, max(least, len(value) - over - _CUT_WRITTEN))
+        return value if isinstance(value, (int, float)) or value is None else _ELLIPSIS
+    return shortened(value, max(min_length, len(value) - excess - _ESCAPED_ELLIPSIS_LENGTH))
 
 
-def _taken_apart(line: str) -> tuple[str, dict[str, Any] | None]:
-    begins = _BEGINS.match(line)
-    if begins is None or len(line) > LARGEST:
+def _split_json(line: str) -> tuple[str, dict[str, Any] | None]:
+    prefix = _PREFIX.match(line)
+    if prefix is None or len(line) > LARGEST:
         return "", None
     try:
-        record = json.loads(line[begins.end() :], strict=False)
+        record = json.loads(line[prefix.end() :], strict=False)
     except (ValueError, RecursionError):
         return "", None
-    return begins[0], record if isinstance(record, dict) else None
+    return prefix[0], record if isinstance(record, dict) else None
 
 
 def record_of(line: str) -> dict[str, Any] | None:
-    """The record on a line, from JSON or from pairs (logfmt) of which one is a message; None where it is neither."""
-    _, record = _taken_apart(line)
+    """Parse a line as JSON, or as logfmt with a message field. Return None if it is neither."""
+    _, record = _split_json(line)
     record = relayed(record) if record is not None else None
     if record is None and len(line) <= LARGEST and _LOGFMT.match(line):
-        pairs = {key: _unquoted(value) for key, value in _LOGFMT.findall(line)}
+        pairs = {key: _unquote(value) for key, value in _LOGFMT.findall(line)}
         record = pairs if not pairs.keys().isdisjoint(("msg", "message", "err", "error")) else None
     return record
 
 
 def relayed(record: dict[str, Any]) -> dict[str, Any]:
-    """The record of another program that one passes on, as CloudNativePG does it with those of PostgreSQL."""
+    """Unwrap a forwarded record, such as a PostgreSQL record logged by CloudNativePG."""
     inner = record.get("record")
     return inner if isinstance(inner, dict) and record.get("msg") == "record" else record
 
 
-def _unquoted(value: str) -> str:
+def _unquote(value: str) -> str:
     try:
         return str(json.loads(value, strict=False)) if value.startswith('"') else value
     except ValueError:
         return value.strip('"')
 
 
-def _texts(record: dict[str, Any], depth: int) -> Iterator[str]:
+def _walk_texts(record: dict[str, Any], depth: int) -> Iterator[str]:
     for key in (*_ERRORS, *_ERRORS_TEXT, *_MESSAGES):
         value = record.get(key)
-        for one in value[:3] if isinstance(value, list) else (value,):
-            if isinstance(one, dict) and depth < _DEEPEST:
-                yield from _texts(one, depth + 1)
-            elif isinstance(one, str):
-                yield one
+        for item in value[:3] if isinstance(value, list) else (value,):
+            if isinstance(item, dict) and depth < _MAX_DEPTH:
+                yield from _walk_texts(item, depth + 1)
+            elif isinstance(item, str):
+                yield item
 
 
-def _said(record: dict[str, Any], depth: int) -> Iterator[str]:
-    """The messages of a record, those of what it names as its error or cause first."""
-    if depth > _DEEPEST:
+def _extract_messages(record: dict[str, Any], depth: int) -> Iterator[str]:
+    """Yield a record's messages, starting with nested errors and causes."""
+    if depth > _MAX_DEPTH:
         return
     for key in _ERRORS:
-        yield from _of_error(record.get(key), depth)
-    for key in _TRACED:
-        if isinstance(value := record.get(key), str) and value.strip() and _innermost(value) != value.split("\n", 1)[0]:
-            yield _innermost(value)
+        yield from _extract_error(record.get(key), depth)
+    for key in _TRACE_KEYS:
+        if (
+            isinstance(value := record.get(key), str)
+            and value.strip()
+            and _root_cause(value) != value.split("\n", 1)[0]
+        ):
+            yield _root_cause(value)
     for key in (*_ERRORS_TEXT, *_MESSAGES):
         if isinstance(value := record.get(key), str) and value.strip():
-            yield _innermost(value)
+            yield _root_cause(value)
 
 
-def _innermost(text: str) -> str:
-    """Of an exception with its trace the line that says what went wrong first; of other text the first line.
+def _root_cause(text: str) -> str:
+    """Return the root cause line of a stack trace, or the first line of other text.
 
-    Of a first line that announces more, such as a list of what was tried, the last as well.
+    If the first line ends in a colon, the last line is appended.
     """
     lines = [line.strip() for line in text.splitlines() if line.strip()]
     if lines[0].startswith("Traceback "):
@@ -175,55 +184,55 @@ def _innermost(text: str) -> str:
     causes = [line.removeprefix("Caused by: ") for line in lines if line.startswith("Caused by: ")]
     if causes:
         return causes[-1]
-    # A list of attempts: what the last one met.
+    # In a list of attempts, the last one has the final error.
     return f"{lines[0]} {lines[-1]}" if lines[0].endswith(":") and len(lines) > 1 else lines[0]
 
 
-def _of_error(value: Any, depth: int) -> Iterator[str]:
+def _extract_error(value: Any, depth: int) -> Iterator[str]:
     if isinstance(value, dict):
-        yield from _said(value, depth + 1)
+        yield from _extract_messages(value, depth + 1)
     elif isinstance(value, list):
-        for one in value[:3]:
-            yield from _of_error(one, depth + 1)
+        for item in value[:3]:
+            yield from _extract_error(item, depth + 1)
     elif isinstance(value, str) and value.strip():
-        yield _innermost(value)
+        yield _root_cause(value)
 
 
 Place = tuple[Any, Any]
-"""A dictionary or list, and where in it a value stands."""
+"""A dict or list, and a key or index into it."""
 
 
-def _bears(key: str) -> bool:
+def _is_message_key(key: str) -> bool:
     return key in _MESSAGES or key in _ERRORS or key in _ERRORS_TEXT
 
 
-def _others(record: dict[str, Any], kinds: type | tuple[type, ...]) -> list[Place]:
-    own = ((key, value) for key, value in record.items() if isinstance(value, kinds) and _long(value))
-    return [(record, key) for key, _ in own if not _bears(key) and not _TRACES.search(key)]
+def _locate_other_fields(record: dict[str, Any], kinds: type | tuple[type, ...]) -> list[Place]:
+    candidates = ((key, value) for key, value in record.items() if isinstance(value, kinds) and _is_long(value))
+    return [(record, key) for key, _ in candidates if not _is_message_key(key) and not _TRACES.search(key)]
 
 
-def _long(value: Any) -> bool:
-    return isinstance(value, (dict, list)) or (isinstance(value, str) and len(value) > _LEAST)
+def _is_long(value: Any) -> bool:
+    return isinstance(value, (dict, list)) or (isinstance(value, str) and len(value) > _MIN_VALUE_LENGTH)
 
 
-def _traces(record: dict[str, Any], depth: int) -> list[Place]:
-    """Traces, and beside the messages of nested errors all that is no message."""
-    found: list[Place] = []
+def _locate_traces(record: dict[str, Any], depth: int) -> list[Place]:
+    """Locate stack traces, and the long non-message fields of nested errors."""
+    slots: list[Place] = []
     for key, value in record.items():
-        if _TRACES.search(key) or (depth and not _bears(key) and _long(value)):
-            found.append((record, key))
-        elif key in _ERRORS and isinstance(value, dict) and depth < _DEEPEST:
-            found += _traces(value, depth + 1)
-    return found
+        if _TRACES.search(key) or (depth and not _is_message_key(key) and _is_long(value)):
+            slots.append((record, key))
+        elif key in _ERRORS and isinstance(value, dict) and depth < _MAX_DEPTH:
+            slots += _locate_traces(value, depth + 1)
+    return slots
 
 
-def _messages(record: dict[str, Any], depth: int) -> list[Place]:
-    found: list[Place] = []
+def _locate_messages(record: dict[str, Any], depth: int) -> list[Place]:
+    slots: list[Place] = []
     for key, value in record.items():
-        if not _bears(key):
+        if not _is_message_key(key):
             continue
-        if isinstance(value, dict) and depth < _DEEPEST:
-            found += _messages(value, depth + 1)
-        elif _long(value):
-            found.append((record, key))
-    return found
+        if isinstance(value, dict) and depth < _MAX_DEPTH:
+            slots += _locate_messages(value, depth + 1)
+        elif _is_long(value):
+            slots.append((record, key))
+    return slots

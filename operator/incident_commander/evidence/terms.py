@@ -1,4 +1,4 @@
-"""Text as terms: what is searched for, and what is compared."""
+"""Tokenise incident text into search terms."""
 
 from __future__ import annotations
 
@@ -9,25 +9,25 @@ from math import log
 from incident_commander.evidence.usual_terms import SHARES
 
 ALIKE = 0.09
-"""Share of what a text could have of another one, from which on they are alike. Measured by ``bench/remembered.py``."""
+"""Minimum normalised BM25 score for two texts to be similar. Measured by ``bench/remembered.py``."""
 _SAFE = "bcdfghjklmnpqrstvwxz2456789"
-"""Of which Kubernetes makes names (``SafeEncodeString`` in apimachinery's ``util/rand``)."""
-_ENDS = re.compile(
+"""The alphabet of generated Kubernetes names (``SafeEncodeString`` in apimachinery's ``util/rand``)."""
+_GENERATED_SUFFIX = re.compile(
     rf"-(?<=\w-)(?:[{_SAFE}]{{6,10}}-[{_SAFE}]{{5}}"
     rf"|(?!(?:btrfs|dhcpd|httpd|https|mqtts|mssql|pgsql|smtps|tmpfs)\b)[{_SAFE}]{{5,10}})(?![\w-])"
 )
-"""Of the names of pods and ReplicaSets, and of ConfigMaps that Kustomize made."""
+"""Generated name suffixes of pods, ReplicaSets and Kustomize ConfigMaps."""
 _IDS = re.compile(
     r"\b(?=[a-zA-Z-]*[0-9])(?:[0-9a-fA-F]{8}-(?:[0-9a-fA-F]{4}-){3}[0-9a-fA-F]{12}"
     r"|(?=[a-zA-Z]*[0-9])(?:[0-9a-fA-F]{7,}|(?=[a-zA-Z]*[0-9]+[a-zA-Z]+[0-9])[a-zA-Z0-9]{12,}))\b"
 )
-"""UUIDs, digests, and what services call a trace or a request."""
-_JOINT = re.compile(r"(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
+"""UUIDs, digests, and trace and request IDs."""
+_CAMEL_BOUNDARY = re.compile(r"(?<=[a-z])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])")
 _WORD = re.compile(r"[^\W\d_]+")
 _LONGEST = 40
 _MOST = 400
-"""Of one text: more would say nothing that these do not."""
-_COMMON = frozenset(
+"""Terms used per text; more add little."""
+_STOP_WORDS = frozenset(
     re.findall(
         r"\w+",
         "about after again all also and any are because been before being below between both but can could "
@@ -37,46 +37,48 @@ _COMMON = frozenset(
         "you your",
     )
 )
-"""What every text has. Few texts do not show that by themselves."""
-_BESIDE = 200
-"""As if so many usual texts were remembered, too: what is rare does not show in a handful."""
+"""Stop words, listed explicitly because a small corpus cannot reveal them."""
+_PRIOR_DOCUMENTS = 200
+"""Size of the assumed background corpus, which smooths term frequencies when few texts are stored."""
 
 
 def lasting(text: str) -> str:
-    """Without what was made up for one object or request, and does not come again."""
-    return _IDS.sub("", _ENDS.sub("", text))
+    """Remove IDs and generated name suffixes, which do not recur between incidents."""
+    return _IDS.sub("", _GENERATED_SUFFIX.sub("", text))
 
 
 def terms(text: str) -> list[str]:
-    """In small letters and the singular, with ``KubePodCrashLooping`` taken apart. Numbers tell nothing."""
-    return [_singular(word) for word in _words(text)]
+    """Return a text's lowercase singular terms, splitting CamelCase and dropping numbers."""
+    return [_singular(word) for word in _tokenize(text)]
 
 
 def as_written(text: str) -> Mapping[str, str]:
-    """Each term with the first word of the text that has it, for people."""
-    found: dict[str, str] = {}
-    for word in _words(text):
-        found.setdefault(_singular(word), word)
-    return found
+    """Map each term to its first unstemmed form in the text, for display."""
+    by_term: dict[str, str] = {}
+    for word in _tokenize(text):
+        by_term.setdefault(_singular(word), word)
+    return by_term
 
 
 def wanted(text: str) -> str:
-    """What to ask a service for: older versions gave it words as they were written."""
+    """Build a search query with both stemmed and unstemmed terms, since older releases indexed the latter."""
     known = as_written(text)
     return " ".join(dict.fromkeys([*known, *known.values()]))
 
 
 def rarity(term: str, texts: int, having: int) -> float:
-    """What a term counts that so many of so many texts have, as in BM25."""
-    there = having + _BESIDE * SHARES.get(term, 0) / 100
-    return log(1 + (texts + _BESIDE - there + 0.5) / (there + 0.5))
+    """Return the smoothed BM25 inverse document frequency of a term found in ``having`` of ``texts`` documents."""
+    frequency = having + _PRIOR_DOCUMENTS * SHARES.get(term, 0) / 100
+    return log(1 + (texts + _PRIOR_DOCUMENTS - frequency + 0.5) / (frequency + 0.5))
 
 
-def _words(text: str) -> list[str]:
-    found = _WORD.findall(_JOINT.sub(" ", lasting(text.replace("_", " "))).lower())
-    return [word[:_LONGEST] for word in found if word not in _COMMON and (len(word) > 2 or not word.isascii())][:_MOST]
+def _tokenize(text: str) -> list[str]:
+    tokens = _WORD.findall(_CAMEL_BOUNDARY.sub(" ", lasting(text.replace("_", " "))).lower())
+    return [word[:_LONGEST] for word in tokens if word not in _STOP_WORDS and (len(word) > 2 or not word.isascii())][
+        :_MOST
+    ]
 
 
 def _singular(word: str) -> str:
-    """Roughly, and the same for all texts."""
+    """Strip a plural "s". Approximate, but consistent across texts."""
     return word[:-1] if word[-1] == "s" and len(word) > 3 and not word.endswith(("ss", "us", "is")) else word

@@ -1,7 +1,7 @@
-"""Which texts of the past are like one: BM25, so that rare terms count more than common ones. Pure.
+"""Find similar past incidents by BM25 text similarity. Pure.
 
-People write a post-mortem in other words than programs log, and name no cause as the rules do. So only what both have
-counts, and a small share of it is much.
+Post-mortems use different vocabulary from logs and diagnoses, so only shared terms are scored and a small overlap is
+significant.
 """
 
 from __future__ import annotations
@@ -17,16 +17,19 @@ from incident_commander.api.pattern import Pattern
 from incident_commander.evidence.terms import ALIKE, as_written, rarity, terms
 from incident_commander.ports import Similar
 
-_OFTEN, _LENGTH = 1.2, 0.75
-"""Usual values of BM25: how much a term counts that comes again, and how much a long text is held against it."""
-_TOLD = 5
-_SAME = 4
-"""Of the terms that are asked for, so many at least, and half of those of either, are in both texts of one incident."""
+_K1, _B = 1.2, 0.75
+"""Standard BM25 parameters: term frequency saturation and length normalisation."""
+_MAX_SHOWN_TERMS = 5
+_MIN_SHARED_TERMS = 4
+"""Two texts describe one incident if they share this many query terms, and at least half of each one's."""
 
 
 @dataclass(frozen=True)
 class Search:
-    """What is asked for: each term as it was written, and what it counts. ``usual``: terms of a text, on average."""
+    """A BM25 query: each term's display form (``words``) and weight (``counts``).
+
+    ``usual`` is the mean document length.
+    """
 
     words: Mapping[str, str]
     counts: Mapping[str, float]
@@ -34,47 +37,51 @@ class Search:
 
     @cached_property
     def whole(self) -> float:
-        """The most points that a text can have."""
-        return fsum(self.counts.values()) * (1 + _OFTEN)
+        """The maximum possible score."""
+        return fsum(self.counts.values()) * (1 + _K1)
 
     def share(self, there: Counter[str]) -> float:
-        """How much a text with these terms has of them, from 0 to 1."""
+        """Return the normalised score (0 to 1) of a document with the given term counts."""
         if not (common := self.counts.keys() & there.keys()):
             return 0.0
-        held = _OFTEN * (1 - _LENGTH + _LENGTH * there.total() / self.usual)
-        points = fsum(self.counts[term] * there[term] / (there[term] + held) for term in common)
-        return points * (1 + _OFTEN) / self.whole
+        length_norm = _K1 * (1 - _B + _B * there.total() / self.usual)
+        score = fsum(self.counts[term] * there[term] / (there[term] + length_norm) for term in common)
+        return score * (1 + _K1) / self.whole
 
     def among(self, past: Iterable[tuple[Pattern, Counter[str]]], least: float = ALIKE) -> Iterator[Similar]:
-        """Those of which at least so much is alike; each comes with its terms."""
-        for pattern, there in past:
-            if (share := self.share(there)) and share >= least:
-                common = sorted(self.counts.keys() & there.keys(), key=lambda term: (-self.counts[term], term))
-                yield Similar(pattern, share, [self.words[term] for term in common[:_TOLD]])
+        """Yield the past incidents that score at least ``least``, with their top shared terms."""
+        for pattern, term_counts in past:
+            if (score := self.share(term_counts)) and score >= least:
+                common = sorted(self.counts.keys() & term_counts.keys(), key=lambda term: (-self.counts[term], term))
+                yield Similar(pattern, score, [self.words[term] for term in common[:_MAX_SHOWN_TERMS]])
 
 
 def near(text: str, past: Sequence[Pattern], least: float = ALIKE) -> Iterator[Similar]:
-    """Those of which at least so much is alike, in no order."""
-    asked = as_written(text)
-    all_ = [Counter(terms(one.text)) for one in past]
-    incidents = _incidents(one.keys() & asked.keys() for one in all_)
-    having = Counter(chain.from_iterable(incidents))
-    counts = {term: rarity(term, len(incidents), having[term]) for term in asked}
-    usual = sum(one.total() for one in all_) / max(len(all_), 1)
-    return Search(asked, counts, usual).among(zip(past, all_, strict=True), least)
+    """Return the past incidents whose similarity to ``text`` is at least ``least``, unordered."""
+    query = as_written(text)
+    documents = [Counter(terms(pattern.text)) for pattern in past]
+    incidents = _merge_recurrences(document.keys() & query.keys() for document in documents)
+    frequency = Counter(chain.from_iterable(incidents))
+    weights = {term: rarity(term, len(incidents), frequency[term]) for term in query}
+    mean_length = sum(document.total() for document in documents) / max(len(documents), 1)
+    return Search(query, weights, mean_length).among(zip(past, documents, strict=True), least)
 
 
-def _incidents(texts: Iterable[set[str]]) -> list[set[str]]:
-    """The terms of each: what recurs is one, or its terms would count less each time that somebody writes about it."""
-    found: list[tuple[set[str], set[str]]] = []
+def _merge_recurrences(texts: Iterable[set[str]]) -> list[set[str]]:
+    """Merge the term sets of recurrences of one incident, so that repeats do not lower their terms' weight."""
+    groups: list[tuple[set[str], set[str]]] = []
     for text in texts:
-        of = next((all_ for first, all_ in found if _are_one(first, text)), None) if len(text) >= _SAME else None
-        if of is None:
-            found.append((text, {*text}))
+        group = (
+            next((merged for first, merged in groups if _is_same_incident(first, text)), None)
+            if len(text) >= _MIN_SHARED_TERMS
+            else None
+        )
+        if group is None:
+            groups.append((text, {*text}))
         else:
-            of |= text
-    return [all_ for _, all_ in found]
+            group |= text
+    return [merged for _, merged in groups]
 
 
-def _are_one(one: set[str], other: set[str]) -> bool:
-    return len(one & other) >= max(_SAME, len(one) / 2, len(other) / 2)
+def _is_same_incident(first: set[str], second: set[str]) -> bool:
+    return len(first & second) >= max(_MIN_SHARED_TERMS, len(first) / 2, len(second) / 2)

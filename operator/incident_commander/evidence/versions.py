@@ -1,4 +1,4 @@
-"""Versions of objects as JSON: what the journal of changes stores, and what a bundle holds."""
+"""Serialise object versions as JSON for the change journal and bundles."""
 
 from __future__ import annotations
 
@@ -11,18 +11,20 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.content import digest_of
 from incident_commander.ports import Version
 
-_LONGEST = 253
+_MAX_FIELD_LENGTH = 253
 
 
 def versions_of(versions: Iterable[Version], kind: Kind, namespace: str, name: str) -> list[Version]:
-    """Those of one object, in their order."""
-    return [one for one in versions if (one.kind, one.namespace, one.name) == (kind, namespace, name)]
+    """Return the versions of one object, preserving their order."""
+    return [
+        version for version in versions if (version.kind, version.namespace, version.name) == (kind, namespace, name)
+    ]
 
 
 def to_json(version: Version) -> dict[str, Any]:
-    """All that ``from_json`` needs. What is false or empty is left out, and a digest that the content has anyway."""
+    """Serialise a version, omitting empty fields and a digest that can be recomputed from the content."""
     kind = version.kind
-    found = {
+    data = {
         "apiVersion": kind.api_version,
         "kind": kind.kind,
         "resource": kind.resource,
@@ -37,22 +39,22 @@ def to_json(version: Version) -> dict[str, Any]:
         "created": version.created,
         "unconfirmed": not version.confirmed,
     }
-    return {key: value for key, value in found.items() if value not in (None, "", False)}
+    return {key: value for key, value in data.items() if value not in (None, "", False)}
 
 
 def from_json(written: Any) -> Version:
-    """Raises ``ValueError`` that names the field which is missing or wrong."""
+    """Deserialise a version. Raises ``ValueError`` naming the missing or invalid field."""
     if not isinstance(written, dict):
-        raise ValueError("no JSON object")
+        raise ValueError("not a JSON object")
     texts = {key: fields.text(written, key) for key in ("apiVersion", "kind", "resource", "name", "uid", "by")}
     for key in ("apiVersion", "kind", "resource", "name"):
-        if not texts[key] or len(texts[key]) > _LONGEST:
+        if not texts[key] or len(texts[key]) > _MAX_FIELD_LENGTH:
             raise ValueError(f"{key} is missing or too long")
     at, content = fields.moment(written, "at"), written.get("content")
     if at is None:
-        raise ValueError("at is no time as of RFC 3339")
+        raise ValueError("field 'at' is not an RFC 3339 timestamp")
     if content is not None and not isinstance(content, dict):
-        raise ValueError("content is no JSON object")
+        raise ValueError("content is not a JSON object")
     namespace = fields.text(written, "namespace") or None
     group, _, version = texts["apiVersion"].rpartition("/")
     plural = texts["resource"].partition(".")[0]
@@ -61,11 +63,11 @@ def from_json(written: Any) -> Version:
         or Kind(group, version, plural, texts["kind"], namespaced=namespace is not None),
         namespace=namespace,
         name=texts["name"],
-        uid=texts["uid"][:_LONGEST],
+        uid=texts["uid"][:_MAX_FIELD_LENGTH],
         at=at,
-        by=texts["by"][:_LONGEST],
+        by=texts["by"][:_MAX_FIELD_LENGTH],
         content=content,
-        digest=digest_of(content) if content is not None else fields.text(written, "digest")[:_LONGEST],
+        digest=digest_of(content) if content is not None else fields.text(written, "digest")[:_MAX_FIELD_LENGTH],
         redacted=fields.flag(written, "redacted") is True,
         created=fields.flag(written, "created") is True,
         confirmed=not fields.flag(written, "unconfirmed"),

@@ -1,4 +1,4 @@
-"""Calls of admission webhooks that failed, as the API server tells them."""
+"""Parse the API server's errors for failed admission webhook calls."""
 
 from __future__ import annotations
 
@@ -14,15 +14,17 @@ _CALL = re.compile(
     r'(?P<place>[a-z0-9-]{1,63})\.svc\b[^" ]{0,300}"?:? ?(?P<why>.*)'
 )
 """https://github.com/kubernetes/apiserver/blob/master/pkg/util/webhook/error.go, with the error of the call."""
-_PLACES = 2
+_MAX_NAMESPACES = 2
 
 
 def failed_call(message: str) -> re.Match[str] | None:
-    """Of which webhook, at which Service, and why it failed; None where something else is told."""
+    """Match a failed webhook call, capturing the webhook, its Service and namespace, and the error."""
     return _CALL.search(clean_line(message))
 
 
 def places(events: Iterable[Object], namespace: str) -> list[str]:
-    """The other namespaces in which webhooks run that fail for this one: at most two."""
-    heard = (failed_call(fields.text(event, "message")) for event in events if fields.text(event, "type") == "Warning")
-    return [place for place in dict.fromkeys(call["place"] for call in heard if call) if place != namespace][:_PLACES]
+    """Return up to two other namespaces that host the webhooks failing in these Events."""
+    calls = (failed_call(fields.text(event, "message")) for event in events if fields.text(event, "type") == "Warning")
+    return [backend for backend in dict.fromkeys(call["place"] for call in calls if call) if backend != namespace][
+        :_MAX_NAMESPACES
+    ]

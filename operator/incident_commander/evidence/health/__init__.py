@@ -1,7 +1,4 @@
-"""Is a workload well? From its own status and its pods; None wherever that was not observed.
-
-For verification and guards.
-"""
+"""Assess a workload's health from its status and pods, for verification and guards. None means not observed."""
 
 from __future__ import annotations
 
@@ -22,18 +19,18 @@ __all__ = ["PRESSURES", "WorkloadHealth", "finished_at", "ready_endpoints", "wor
 
 
 def workload_health(target: TargetRef, objects: Objects, *, since: datetime | None = None) -> WorkloadHealth:
-    """The health of one object among ``objects`` (by ``Kind.resource``).
+    """Assess the target's health from ``objects``, which is keyed by ``Kind.resource``.
 
-    With ``since``, a container of a current pod that ended at or after it makes the workload unhealthy: a
-    container that crashes every minute is ready in between. Pods that are being deleted, were evicted, or
-    are of an older revision than a finished rollout, do not count.
+    With ``since``, any container termination at or after that time makes the workload unhealthy, because a
+    crash-looping container can be ready between crashes. Terminating and evicted pods are ignored, as are pods of older
+    revisions once the rollout is complete.
     """
     kind = kinds.kind_of(target.api_version, target.kind)
-    judge = _JUDGES.get(target.kind)
+    check = _HEALTH_CHECKS.get(target.kind)
     if kind is None and (kind := kinds.custom_kind(target.api_version, target.kind)) is not None:
-        judge = custom.resource
-    if kind is None or judge is None:
-        return WorkloadHealth(target, None, None, "KindNotJudged", f"the health of a {target.kind} is not known")
+        check = custom.resource
+    if kind is None or check is None:
+        return WorkloadHealth(target, None, None, "KindNotJudged", f"health checks do not support kind {target.kind}")
     if kind.resource not in objects:
         return WorkloadHealth(target, None, None, "NotObserved", f"{kind.plural} could not be read")
     obj = find(objects, kind, target.namespace, target.name)
@@ -43,14 +40,14 @@ def workload_health(target: TargetRef, objects: Objects, *, since: datetime | No
     if target.uid and uid and uid != target.uid:
         message = f"{target} was replaced: UID {uid}, expected {target.uid}"
         return WorkloadHealth(target, False, False, "Replaced", message)
-    if "status" not in obj and target.kind in _ROLLED_OUT:
+    if "status" not in obj and target.kind in _ROLLOUT_KINDS:
         return WorkloadHealth(target, True, None, "StatusNotObserved", f"{target} was read without its status")
-    return judge(target, obj, objects, since)
+    return check(target, obj, objects, since)
 
 
-_ROLLED_OUT = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet")
-"""Kinds whose status the API server always gives, if only an empty one: without it they are manifests."""
-_JUDGES: dict[str, Callable[[TargetRef, Object, Objects, datetime | None], WorkloadHealth]] = {
+_ROLLOUT_KINDS = ("Deployment", "ReplicaSet", "StatefulSet", "DaemonSet")
+"""Kinds that the API server always returns with a status. Without one, the object is only a manifest."""
+_HEALTH_CHECKS: dict[str, Callable[[TargetRef, Object, Objects, datetime | None], WorkloadHealth]] = {
     "Deployment": rollouts.deployment,
     "ReplicaSet": rollouts.replica_set,
     "StatefulSet": rollouts.stateful_set,

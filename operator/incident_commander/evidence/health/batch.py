@@ -1,4 +1,4 @@
-"""Pods on their own, Jobs and CronJobs."""
+"""Health checks for bare pods, Jobs and CronJobs."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ from incident_commander.ports import Object
 
 
 def pod(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
-    """Ready and running, or ended with success; a failed pod stays failed."""
+    """Check that a pod is ready or has succeeded. The Failed phase is permanent."""
     phase, is_ready = pods.phase(obj), pods.ready(obj)
-    troubles = tuple(pods.troubles(obj))
+    problems = tuple(pods.troubles(obj))
     restarts = pods.restarted_since(obj, since) if since is not None else None
     health = WorkloadHealth(
         target,
         exists=True,
         healthy=False,
         reason=phase or "NoStatus",
-        message=describe(troubles) or f"phase {phase or 'not reported'}",
+        message=describe(problems) or f"phase {phase or 'not reported'}",
         failed=phase == "Failed",
         desired=1,
         ready=int(is_ready),
-        troubles=troubles,
+        troubles=problems,
         restarts=restarts,
     )
     if pods.terminating(obj):
@@ -35,16 +35,18 @@ def pod(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
     if phase in ("", "Unknown"):
         return replace(health, healthy=None)
     if phase == "Succeeded":
-        return replace(health, healthy=True, reason="Completed", message="all containers ended with exit code 0")
+        return replace(health, healthy=True, reason="Completed", message="all containers exited with code 0")
     if restarts:
-        return replace(health, reason="ContainersRestarted", message=f"ended since {since:%H:%M:%S}Z: {restarts}")
-    if is_ready and not troubles:
+        return replace(
+            health, reason="ContainersRestarted", message=f"containers terminated since {since:%H:%M:%S}Z: {restarts}"
+        )
+    if is_ready and not problems:
         return replace(health, healthy=True, reason="Ready", message="running and ready")
     return health
 
 
 def job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
-    """Complete or failed for good; while it runs, only a failure says anything."""
+    """Check a Job's outcome. The health of a running Job is unknown unless its pods fail."""
     wanted = fields.integer(obj, "spec", "completions") or 1
     health = WorkloadHealth(
         target,
@@ -67,18 +69,19 @@ def job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
         return replace(health, reason="Suspended", message="the Job is suspended")
     if kinds.POD.resource not in objects:
         return replace(health, reason="PodsNotObserved")
-    living = [p for p in pods_of(obj, objects) if not pods.terminating(p) and not pods.finished(p)]
-    troubles = tuple(t for p in living for t in pods.troubles(p) if t.reason != "NotReady")
-    if troubles or count(obj, "failed"):
-        message = describe(troubles) or health.message
-        return replace(health, healthy=False, reason="PodsFail", message=message, troubles=troubles)
+    active = [p for p in pods_of(obj, objects) if not pods.terminating(p) and not pods.finished(p)]
+    problems = tuple(t for p in active for t in pods.troubles(p) if t.reason != "NotReady")
+    if problems or count(obj, "failed"):
+        message = describe(problems) or health.message
+        return replace(health, healthy=False, reason="PodsFail", message=message, troubles=problems)
     return health
 
 
 def cron_job(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
-    """As its last finished Job; suspended and idle is well. One that somebody runs by hand is waited for.
+    """Check a CronJob by its last finished Job. A suspended CronJob without active Jobs is healthy.
 
-    With ``since``, one that was scheduled before says nothing, nor one run by hand that had ended before.
+    Health is unknown while a manually triggered Job runs. With ``since``, Jobs scheduled earlier and manual Jobs that
+    finished earlier are ignored.
     """
     health = WorkloadHealth(target, exists=True, healthy=None, reason="NoFinishedJob", message="no Job has finished")
     active = len(fields.items(obj, "status", "active"))
@@ -87,17 +90,17 @@ def cron_job(target: TargetRef, obj: Object, objects: Objects, since: datetime |
         return replace(health, healthy=healthy, reason="Suspended", message=f"suspended, {active} Jobs still active")
     if kinds.JOB.resource not in objects:
         return replace(health, reason="NotObserved", message="its Jobs could not be read")
-    jobs = [j for j in objects[kinds.JOB.resource] if owns(obj, j) or _made_from(obj, j)]
-    by_hand = next((j for j in jobs if _made_from(obj, j) and finished_at(j) is None), None)
-    if by_hand is not None:
-        return replace(health, reason="JobRunning", message=f"Job {fields.name(by_hand)} has not finished")
+    jobs = [j for j in objects[kinds.JOB.resource] if owns(obj, j) or _is_manual_run(obj, j)]
+    manual_job = next((j for j in jobs if _is_manual_run(obj, j) and finished_at(j) is None), None)
+    if manual_job is not None:
+        return replace(health, reason="JobRunning", message=f"Job {fields.name(manual_job)} has not finished")
     if since is not None:
-        times = ((finished_at(j) if _made_from(obj, j) else fields.created(j), j) for j in jobs)
+        times = ((finished_at(j) if _is_manual_run(obj, j) else fields.created(j), j) for j in jobs)
         jobs = [j for at, j in times if at is None or at >= since]
-    ended = [(at, j) for j in jobs if (at := finished_at(j)) is not None]
-    if not ended:
+    finished = [(at, j) for j in jobs if (at := finished_at(j)) is not None]
+    if not finished:
         return health
-    at, last = max(ended, key=lambda pair: pair[0])
+    at, last = max(finished, key=lambda pair: pair[0])
     failed = fields.condition(last, "Failed").get("status") == "True"
     message = f"its last Job {fields.name(last)} {'failed' if failed else 'completed'} at {at:%Y-%m-%dT%H:%M:%S}Z"
     return replace(
@@ -105,8 +108,8 @@ def cron_job(target: TargetRef, obj: Object, objects: Objects, since: datetime |
     )
 
 
-def _made_from(cron_job: Object, job: Object) -> bool:
-    """Whether it was run by hand: it refers to the CronJob, which does not control it."""
+def _is_manual_run(cron_job: Object, job: Object) -> bool:
+    """Return True if the Job was triggered manually: the CronJob owns it but is not its controller."""
     uid = fields.text(cron_job, "metadata", "uid")
     return bool(uid) and any(
         fields.text(owner, "uid") == uid and not fields.flag(owner, "controller")
@@ -115,9 +118,9 @@ def _made_from(cron_job: Object, job: Object) -> bool:
 
 
 def finished_at(job: Object) -> datetime | None:
-    """When a Job completed or failed, or None while it has not."""
+    """Return when a Job completed or failed, or None if it has not finished."""
     for type_ in ("Complete", "Failed"):
-        found = fields.condition(job, type_)
-        if found.get("status") == "True":
-            return fields.moment(found, "lastTransitionTime") or fields.moment(job, "status", "completionTime")
+        condition = fields.condition(job, type_)
+        if condition.get("status") == "True":
+            return fields.moment(condition, "lastTransitionTime") or fields.moment(job, "status", "completionTime")
     return None

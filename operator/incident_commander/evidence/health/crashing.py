@@ -1,4 +1,4 @@
-"""Whether pods that a change has brought fail so plainly that nothing is gained by waiting longer."""
+"""Detect pod failures after a change that are clear enough to stop waiting for recovery."""
 
 from __future__ import annotations
 
@@ -12,50 +12,50 @@ from incident_commander.evidence.revisions import in_newest, revisions
 from incident_commander.ports import Object
 
 PATIENCE = timedelta(seconds=90)
-_ENDS = 2
-"""A container that has ended so often did not only come before what it needs."""
+_MIN_RESTARTS = 2
+"""This many restarts rule out a container that merely started before its dependencies."""
 RECORDED = timedelta(seconds=10)
-"""A change brings pods before it is on record as made."""
+"""A change can create pods this long before it is recorded as applied."""
 
 
 def keeps_failing(obj: Object, objects: Objects, since: datetime, now: datetime) -> str:
-    """What new pods of the target have failed with for longer than ``PATIENCE``, in words; empty when none has.
+    """Describe the failures of new pods that are past the grace period; empty if there are none.
 
-    Pods from before the change say nothing: one in its back-off has not tried again yet.
+    Pods from before the change are ignored, because they may be in backoff and not have retried yet.
     """
-    known = revisions(obj, objects)
-    troubles = tuple(
-        trouble
+    history = revisions(obj, objects)
+    problems = tuple(
+        problem
         for pod in pods_of(obj, objects)
-        if _is_new(pod, since, now) and in_newest(pod, obj, known) is not False
-        for trouble in pods.troubles(pod)
-        if _plain(trouble)
+        if _is_new(pod, since, now) and in_newest(pod, obj, history) is not False
+        for problem in pods.troubles(pod)
+        if _is_persistent(problem)
     )
-    return f"{describe(troubles)}, for more than {PATIENCE.total_seconds():.0f} s" if troubles else ""
+    return f"{describe(problems)}, for more than {PATIENCE.total_seconds():.0f} s" if problems else ""
 
 
 def held_up(obj: Object, objects: Objects, since: datetime, now: datetime) -> str:
-    """Which pods from before keep the change from all pods, in words; empty when none does.
+    """Describe the old pods that block a StatefulSet rollout; empty if there are none.
 
-    A StatefulSet that keeps its order replaces no pod while one is not ready, whatever its template says:
+    With OrderedReady pod management, no pod is replaced while one is unready:
     https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#forced-rollback
     """
     if fields.text(obj, "kind") != "StatefulSet" or fields.text(obj, "spec", "podManagementPolicy") == "Parallel":
         return ""
-    members, known = pods_of(obj, objects), revisions(obj, objects)
+    members, history = pods_of(obj, objects), revisions(obj, objects)
     if now - since < PATIENCE or any(
-        pods.terminating(pod) or in_newest(pod, obj, known) is not False for pod in members
+        pods.terminating(pod) or in_newest(pod, obj, history) is not False for pod in members
     ):
         return ""
-    troubles = tuple(trouble for pod in members for trouble in pods.troubles(pod) if _plain(trouble))
-    return f"no pod has the change before somebody deletes those that fail: {describe(troubles)}" if troubles else ""
+    problems = tuple(problem for pod in members for problem in pods.troubles(pod) if _is_persistent(problem))
+    return f"the rollout is blocked until the failing pods are deleted: {describe(problems)}" if problems else ""
 
 
 def _is_new(pod: Object, since: datetime, now: datetime) -> bool:
-    made = fields.created(pod)
-    return made is not None and since - RECORDED <= made <= now - PATIENCE and not pods.terminating(pod)
+    created = fields.created(pod)
+    return created is not None and since - RECORDED <= created <= now - PATIENCE and not pods.terminating(pod)
 
 
-def _plain(trouble: Trouble) -> bool:
-    """It ended again and again, or never came to its start."""
-    return trouble.reason != "NotReady" and (trouble.exit_code is None or trouble.restarts >= _ENDS)
+def _is_persistent(problem: Trouble) -> bool:
+    """Return True if the container crashed repeatedly or never started."""
+    return problem.reason != "NotReady" and (problem.exit_code is None or problem.restarts >= _MIN_RESTARTS)

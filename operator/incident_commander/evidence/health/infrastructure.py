@@ -1,4 +1,4 @@
-"""What workloads stand on: nodes, claims, autoscalers, Services."""
+"""Health checks for nodes, PVCs, HPAs, Services and PodDisruptionBudgets."""
 
 from __future__ import annotations
 
@@ -18,33 +18,33 @@ PRESSURES = ("MemoryPressure", "DiskPressure", "PIDPressure", "NetworkUnavailabl
 
 
 def node(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
-    """Ready and without pressure; being cordoned is no illness."""
+    """Check that a node is Ready and has no pressure condition. A cordoned node can be healthy."""
     status = fields.text(fields.condition(obj, "Ready"), "status")
-    health = WorkloadHealth(target, exists=True, healthy=None, reason="NoStatus", message="no condition Ready reported")
+    health = WorkloadHealth(target, exists=True, healthy=None, reason="NoStatus", message="no Ready condition reported")
     if not status:
         return health
     if status != "True":
-        found = fields.condition(obj, "Ready")
-        message = fields.text(found, "message") or f"Ready is {status}"
-        return replace(health, healthy=False, reason=fields.text(found, "reason") or "NotReady", message=message)
+        condition = fields.condition(obj, "Ready")
+        message = fields.text(condition, "message") or f"Ready is {status}"
+        return replace(health, healthy=False, reason=fields.text(condition, "reason") or "NotReady", message=message)
     for pressure in PRESSURES:
-        found = fields.condition(obj, pressure)
-        if found.get("status") == "True":
-            message = fields.text(found, "message") or f"{pressure} is True"
+        condition = fields.condition(obj, pressure)
+        if condition.get("status") == "True":
+            message = fields.text(condition, "message") or f"{pressure} is True"
             return replace(health, healthy=False, reason=pressure, message=message)
     cordoned = ", cordoned" if fields.flag(obj, "spec", "unschedulable") else ""
     return replace(health, healthy=True, reason="Ready", message=f"ready{cordoned}")
 
 
 def claim(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
-    """Bound, and as large as it asks to be; a lost claim stays lost."""
+    """Check that a PVC is Bound and has its requested capacity. The Lost phase is permanent."""
     phase = fields.text(obj, "status", "phase")
-    asked = fields.quantity(obj, "spec", "resources", "requests", "storage")
-    has = fields.quantity(obj, "status", "capacity", "storage")
-    if phase == "Bound" and asked is not None and has is not None and has < asked:
-        told = [c for c in fields.items(obj, "status", "conditions") if fields.text(c, "status") == "True"]
-        why = ", ".join(fields.text(c, "message") or fields.text(c, "type") for c in told)
-        message = f"has {has:f} of the {asked:f} bytes it asks for{f': {why}' if why else ''}"
+    requested = fields.quantity(obj, "spec", "resources", "requests", "storage")
+    capacity = fields.quantity(obj, "status", "capacity", "storage")
+    if phase == "Bound" and requested is not None and capacity is not None and capacity < requested:
+        conditions = [c for c in fields.items(obj, "status", "conditions") if fields.text(c, "status") == "True"]
+        detail = ", ".join(fields.text(c, "message") or fields.text(c, "type") for c in conditions)
+        message = f"has {capacity:f} of the {requested:f} bytes requested{f': {detail}' if detail else ''}"
         return WorkloadHealth(target, True, False, "Resizing", message)
     healthy = {"Bound": True, "Pending": False, "Lost": False}.get(phase)
     message = f"phase {phase or 'not reported'}"
@@ -52,7 +52,7 @@ def claim(target: TargetRef, obj: Object, objects: Objects, since: datetime | No
 
 
 def hpa(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
-    """Able to scale, and not held back by its maximum."""
+    """Check that an HPA can scale and is not limited by ``maxReplicas``."""
     current, desired = (
         fields.integer(obj, "status", "currentReplicas"),
         fields.integer(obj, "status", "desiredReplicas"),
@@ -63,19 +63,19 @@ def hpa(target: TargetRef, obj: Object, objects: Objects, since: datetime | None
     if not fields.items(obj, "status", "conditions"):
         return health
     for type_ in ("AbleToScale", "ScalingActive"):
-        found = fields.condition(obj, type_)
-        if found.get("status") == "False" and found.get("reason") != "ScalingDisabled":
-            message = fields.text(found, "message")
-            return replace(health, healthy=False, reason=fields.text(found, "reason") or type_, message=message)
+        condition = fields.condition(obj, type_)
+        if condition.get("status") == "False" and condition.get("reason") != "ScalingDisabled":
+            message = fields.text(condition, "message")
+            return replace(health, healthy=False, reason=fields.text(condition, "reason") or type_, message=message)
     limited = fields.condition(obj, "ScalingLimited")
     if limited.get("status") == "True" and limited.get("reason") == "TooManyReplicas":
-        message = fields.text(limited, "message") or "more replicas are wanted than maxReplicas allows"
+        message = fields.text(limited, "message") or "the desired replica count exceeds maxReplicas"
         return replace(health, healthy=False, reason="TooManyReplicas", message=message)
-    return replace(health, healthy=True, reason="Scaling", message=f"{current} replicas, {desired} wanted")
+    return replace(health, healthy=True, reason="Scaling", message=f"{current} replicas, {desired} desired")
 
 
 def service(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
-    """At least one ready endpoint; a Service outside of the cluster cannot be judged."""
+    """Check that a Service has a ready endpoint. The health of an ExternalName Service is unknown."""
     health = WorkloadHealth(target, exists=True, healthy=None, reason="NotObserved", message="")
     if fields.text(obj, "spec", "type") == "ExternalName":
         return replace(health, reason="ExternalName", message="points outside of the cluster")
@@ -87,13 +87,13 @@ def service(target: TargetRef, obj: Object, objects: Objects, since: datetime | 
 
 
 def budget(target: TargetRef, obj: Object, objects: Objects, since: datetime | None) -> WorkloadHealth:
-    """No drain waits for it: while it allows no eviction, none of its pods is on a cordoned node."""
+    """Check that a PodDisruptionBudget does not block the eviction of a pod on a cordoned node."""
     health = WorkloadHealth(target, exists=True, healthy=None, reason="NotObserved", message="")
     if kinds.POD.resource not in objects or kinds.NODE.resource not in objects:
         return replace(health, message="pods or nodes could not be read")
     allowed = fields.integer(obj, "status", "disruptionsAllowed")
     if allowed is None:
-        return replace(health, reason="NoStatus", message="it does not say how many pods may go")
+        return replace(health, reason="NoStatus", message="status.disruptionsAllowed is not reported")
     cordoned = {fields.name(n) for n in objects[kinds.NODE.resource] if fields.flag(n, "spec", "unschedulable")}
     selector = fields.value(obj, "spec", "selector")
     waiting = [
@@ -108,11 +108,11 @@ def budget(target: TargetRef, obj: Object, objects: Objects, since: datetime | N
     if waiting and allowed == 0:
         message = f"allows no eviction, and pod {waiting[0]} is on a cordoned node"
         return replace(health, healthy=False, reason="DrainWaits", message=message)
-    return replace(health, healthy=True, reason="NoDrainWaits", message="no drain waits for it")
+    return replace(health, healthy=True, reason="NoDrainWaits", message="not blocking a node drain")
 
 
 def ready_endpoints(service: Object, objects: Objects) -> int:
-    """Ready addresses of a Service over all of its EndpointSlices (``ready`` unset counts as ready)."""
+    """Count a Service's ready endpoints across its EndpointSlices. An unset ``ready`` means ready."""
     count = 0
     for part in objects.get(kinds.ENDPOINT_SLICE.resource, ()):
         labels = fields.strings(part, "metadata", "labels")

@@ -1,7 +1,7 @@
-"""Whether the kubelet has carried out an in-place resize of a pod.
+"""Check whether the kubelet has completed an in-place pod resize.
 
-It says so by conditions: ``PodResizePending`` with the reason Deferred (no room on the node now) or Infeasible (never),
-and ``PodResizeInProgress``. Source: kubernetes.io, "Resize CPU and Memory Resources assigned to Containers".
+The kubelet reports ``PodResizeInProgress``, or ``PodResizePending`` with the reason Deferred (no capacity now) or
+Infeasible. Source: kubernetes.io, "Resize CPU and Memory Resources assigned to Containers".
 """
 
 from __future__ import annotations
@@ -16,18 +16,18 @@ _INFEASIBLE = "Infeasible"
 
 @dataclass(frozen=True, slots=True)
 class Unfinished:
-    """A resize that is asked for and has no effect yet. ``refused``: it never will have."""
+    """A requested resize that has not taken effect. ``refused`` is True if it is infeasible."""
 
     message: str
     refused: bool
 
 
 def unfinished_resize(pod: Object) -> Unfinished | None:
-    """None when nothing is left to be done."""
+    """Return the pod's pending or in-progress resize, or None."""
     for type_ in ("PodResizePending", "PodResizeInProgress"):
-        found = fields.condition(pod, type_)
-        if fields.text(found, "status") == "True":
-            reason, said = fields.text(found, "reason"), fields.text(found, "message")
-            words = ": ".join(part for part in (f"{type_} {reason}".strip(), said) if part)
-            return Unfinished(words, reason == _INFEASIBLE)
+        condition = fields.condition(pod, type_)
+        if fields.text(condition, "status") == "True":
+            reason, detail = fields.text(condition, "reason"), fields.text(condition, "message")
+            message = ": ".join(part for part in (f"{type_} {reason}".strip(), detail) if part)
+            return Unfinished(message, reason == _INFEASIBLE)
     return None

@@ -1,4 +1,4 @@
-"""What is said about the health of a workload, and how it is put in words."""
+"""The result of a workload health check, and helpers to read and format it."""
 
 from __future__ import annotations
 
@@ -10,18 +10,20 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.pods import Trouble
 from incident_commander.ports import Object
 
-_SHOWN = 3
+_MAX_PROBLEMS = 3
 _CONTAINER = re.compile(r"=\S+ pod=\S+\(\S+\)$")
-"""How a kubelet ends "restarting failed container=web pod=web-1_shop(UID)": who that is, is said before."""
+"""The redundant suffix of the kubelet's "restarting failed container=web pod=web-1_shop(UID)"."""
 
 
 @dataclass(frozen=True, slots=True)
 class WorkloadHealth:
-    """``healthy`` None: cannot be told (not observed, or a Job that still runs without a failure).
+    """The result of a health check.
 
-    ``exists`` None: the kind was not asked for or not readable. ``failed``: waiting longer cannot help.
-    ``restarts`` is the number of containers that ended since the time asked about; None when no time was
-    given or pods were not observed. Counts are None for kinds that have none.
+    ``healthy`` is None if unknown: not observed, or a Job that is running without failures.
+    ``exists`` is None if the kind was not requested or not readable.
+    ``failed`` means that waiting longer cannot help.
+    ``restarts`` counts containers terminated since the requested time; None without a time or pod data.
+    Replica counts are None for kinds that have none.
     """
 
     target: TargetRef
@@ -38,26 +40,30 @@ class WorkloadHealth:
 
 
 def describe(troubles: tuple[Trouble, ...]) -> str:
-    """The first troubles in words, or the empty string. What befell several containers is said once."""
-    told: dict[str, list[str]] = {}
-    for one in troubles:
-        message = _CONTAINER.sub("", one.message)[:120]
-        what = f"{one.reason} ({message})" if message else one.reason
-        told.setdefault(what, []).append(f"{one.pod}/{one.container}")
-    shown = [f"{who[0]}{f' and {len(who) - 1} more' if who[1:] else ''}: {what}" for what, who in told.items()]
-    return "; ".join(shown[:_SHOWN]) + (f"; and {len(shown) - _SHOWN} more" if len(shown) > _SHOWN else "")
+    """Summarise the first few container problems, grouping identical ones; empty if there are none."""
+    by_problem: dict[str, list[str]] = {}
+    for problem in troubles:
+        message = _CONTAINER.sub("", problem.message)[:120]
+        text = f"{problem.reason} ({message})" if message else problem.reason
+        by_problem.setdefault(text, []).append(f"{problem.pod}/{problem.container}")
+    shown = [
+        f"{names[0]}{f' and {len(names) - 1} more' if names[1:] else ''}: {text}" for text, names in by_problem.items()
+    ]
+    return "; ".join(shown[:_MAX_PROBLEMS]) + (
+        f"; and {len(shown) - _MAX_PROBLEMS} more" if len(shown) > _MAX_PROBLEMS else ""
+    )
 
 
 def count(obj: Object, field: str, *instead: str) -> int:
-    """A counter of the status; the API server leaves zeros out. Of an abridged status the next best counter counts."""
+    """Return a status counter, or 0 since the API server omits zeros. An abridged status falls back to ``instead``."""
     names = (field, *instead) if abridged(obj) else (field,)
     return next((n for name in names if (n := fields.integer(obj, "status", name)) is not None), 0)
 
 
 def abridged(obj: Object) -> bool:
-    """Whether a recording left out parts of a workload's status.
+    """Return True if a recording omitted parts of a workload's status.
 
-    Its controller writes the generation that it saw with every counter; only zeros are there before it has seen any.
+    Controllers always write ``observedGeneration`` along with any non-zero counter.
     """
     status = fields.mapping(obj, "status")
     counted = any(isinstance(value, int) and value > 0 for value in status.values())

@@ -1,4 +1,4 @@
-"""Logs: from lines, however many, to records, templates, first errors and failures of dependencies. Pure, bounded."""
+"""Parse logs of any size into records, templates, first errors and dependency failures, in bounded memory. Pure."""
 
 from incident_commander.evidence.logs.excerpt import Excerpt, Room, excerpt
 from incident_commander.evidence.logs.failures import Failure, FailureKind, failure_in

@@ -1,4 +1,4 @@
-"""Counters of templates and failures, with the lines that stand for them."""
+"""Counters for log templates and failures, with example lines."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from incident_commander.evidence.logs.templates import Shape
 
 @dataclass(slots=True)
 class Seen:
-    """A line as it was read."""
+    """A raw log line and its position."""
 
     number: int
     numbered: bool
     line: bytes
 
     def occurrence(self) -> Occurrence:
-        """For the summary."""
+        """Convert the line to a sanitised Occurrence."""
         shown = clean_line(self.line.decode("utf-8", "replace"))
         return Occurrence(self.number if self.numbered else None, shown, self.number)
 
@@ -41,7 +41,7 @@ class Counted:
         self.cause = ""
 
     def template(self) -> Template:
-        """For the summary."""
+        """Convert the counter to an immutable Template."""
         first = self.first or Seen(self.last_number, self.last_numbered, self.last_line)
         return Template(
             text=clean_line(self.shape.text),
@@ -55,47 +55,47 @@ class Counted:
 
 
 class Failures:
-    """Counts each failure once a record; of a record's several lines about one, the line that names most."""
+    """A counter that records each failure once per log record, using the most specific line."""
 
     def __init__(self, most: int) -> None:
-        self._most = most
+        self._max_failures = most
         self._seen: dict[Failure, list[Seen]] = {}
         self._counts: dict[Failure, int] = {}
         self._record = 0
-        self._of_record: list[Failure] = []
+        self._record_failures: list[Failure] = []
 
     def add(self, failure: Failure, record: int, seen: Seen) -> None:
-        """A line of the record that begins at line ``record`` tells of a failure."""
+        """Count a failure reported in the record that starts at line ``record``."""
         if record != self._record:
-            self._record, self._of_record = record, []
-        for told in self._of_record:
-            if told == failure or (told.kind is failure.kind and not failure.dependency) or _only_says_that(failure):
+            self._record, self._record_failures = record, []
+        for earlier in self._record_failures:
+            if earlier == failure or (earlier.kind is failure.kind and not failure.dependency) or _is_generic(failure):
                 return
-        for told in list(self._of_record):
-            if (told.kind is failure.kind and not told.dependency) or _only_says_that(told):
-                self._take_back(told)
-        if failure not in self._counts and len(self._counts) >= self._most:
+        for earlier in list(self._record_failures):
+            if (earlier.kind is failure.kind and not earlier.dependency) or _is_generic(earlier):
+                self._retract(earlier)
+        if failure not in self._counts and len(self._counts) >= self._max_failures:
             return
-        self._of_record.append(failure)
+        self._record_failures.append(failure)
         self._counts[failure] = self._counts.get(failure, 0) + 1
-        kept = self._seen.setdefault(failure, [seen, seen])
-        kept[1] = seen
+        examples = self._seen.setdefault(failure, [seen, seen])
+        examples[1] = seen
 
     def counts(self) -> tuple[FailureCount, ...]:
-        """Most frequent first."""
-        found = [
+        """Return the failure counts, most frequent first."""
+        totals = [
             FailureCount(failure, count, self._seen[failure][0].occurrence(), self._seen[failure][1].occurrence())
             for failure, count in self._counts.items()
         ]
-        return tuple(sorted(found, key=lambda f: (-f.count, f.first.line or 0, f.failure.kind, f.failure.dependency)))
+        return tuple(sorted(totals, key=lambda f: (-f.count, f.first.line or 0, f.failure.kind, f.failure.dependency)))
 
-    def _take_back(self, failure: Failure) -> None:
-        self._of_record.remove(failure)
+    def _retract(self, failure: Failure) -> None:
+        self._record_failures.remove(failure)
         self._counts[failure] -= 1
         if not self._counts[failure]:
             del self._counts[failure], self._seen[failure]
 
 
-def _only_says_that(failure: Failure) -> bool:
-    """Whether it says no more than that something is not available: any other line of the record says why."""
+def _is_generic(failure: Failure) -> bool:
+    """Return True for a bare "unavailable" failure, which any other failure in the record supersedes."""
     return failure.kind is FailureKind.UNAVAILABLE and not failure.dependency

@@ -1,7 +1,7 @@
-"""What is kept of a log: all of a short one; of a long one its start, its end, and between them the first record of
-each kind, with its stack trace, and the last of each kind of warning and error.
+"""Reduce a log to an excerpt in one pass and bounded memory, preserving line numbers.
 
-One pass, in bounded memory. Lines keep the numbers that they have in the log.
+A short log is retained whole. A long one retains its start, its end, the first record of each template with its stack
+trace, and the last occurrence of each warning and error.
 """
 
 from __future__ import annotations
@@ -18,20 +18,20 @@ from incident_commander.evidence.logs.records import Records
 from incident_commander.evidence.logs.summary import Limits, Occurrence
 from incident_commander.evidence.structured import LARGEST
 
-_START = 100
-"""Lines of the start: versions, settings, ports."""
-_LONGEST = 4 * MAX_LINE
-"""Bytes of a line that are looked at when it is cleaned."""
-_TRACE = 40
+_HEAD_LINES = 100
+"""Startup lines to retain; they show versions, settings and ports."""
+_MAX_LINE_BYTES = 4 * MAX_LINE
+"""Bytes of a line considered for sanitising."""
+_MAX_TRACE_LINES = 40
 """Lines of one record that are kept."""
-_MORE = 1.25
-"""Times the room that the end of a log may take while it is read: to make room for each line is slow."""
+_TAIL_SLACK = 1.25
+"""Factor by which the tail may exceed its limit during reading, since trimming after every line is slow."""
 _LIMITS = Limits(line_bytes=32 * 1024, remembered_bytes=16 * 1024 * 1024)
 
 
 @dataclass(frozen=True, slots=True)
 class Room:
-    """How much of a log is kept: the last ``lines``, at most ``bytes`` of them, and half as much from before."""
+    """Excerpt size limits: ``lines`` and ``bytes`` for the tail, plus half as much again for earlier lines."""
 
     lines: int
     bytes: int
@@ -39,69 +39,69 @@ class Room:
 
 @dataclass(frozen=True, slots=True)
 class Excerpt:
-    """``numbers``: of each of the ``lines``, counted from 1; 0 behind something that was not read."""
+    """The retained lines of a log. ``numbers`` are 1-based line numbers, or 0 after a skipped section."""
 
     lines: tuple[str, ...]
     numbers: tuple[int, ...]
     total: int
     """Lines that were read."""
     left_out: int
-    """Of those, how many were only counted."""
+    """Lines that were read but not retained."""
     skipped_bytes: int
     binary: int
-    """Lines that are not text in UTF-8; none of them is kept."""
+    """Lines dropped because they are not UTF-8 text."""
     cut: int
-    """Kept lines whose end is missing."""
+    """Retained lines that were truncated."""
 
 
 def excerpt(lines: Iterable[bytes | Skipped], room: Room) -> Excerpt:
-    """Reads the lines once. Never raises on what they hold."""
-    kept = _Kept(room)
+    """Build an excerpt in a single pass. Malformed content never raises."""
+    builder = _ExcerptBuilder(room)
     for line in lines:
         if isinstance(line, Skipped):
-            kept.skip(line)
+            builder.skip(line)
         else:
-            kept.add(line)
-    return kept.excerpt()
+            builder.add(line)
+    return builder.excerpt()
 
 
-def _shorter(line: bytes) -> bytes:
-    """A JSON record keeps its messages, wherever they stand; of other lines the beginning is looked at."""
+def _truncate_line(line: bytes) -> bytes:
+    """Shorten a long line, preserving the message fields of a JSON record."""
     record = len(line) <= LARGEST and line.lstrip()[:1] == b"{"
-    return clean_line(line.decode("utf-8", "replace")).encode() if record else line[:_LONGEST]
+    return clean_line(line.decode("utf-8", "replace")).encode() if record else line[:_MAX_LINE_BYTES]
 
 
 class _Budget:
-    """Lines that may still be noted."""
+    """A remaining allowance of lines and bytes."""
 
     def __init__(self, lines: int, size: int) -> None:
         self._lines, self._bytes = lines, size
 
     def spend(self, size: int) -> bool:
-        """Whether there was room."""
+        """Deduct one line of ``size`` bytes. Return False if it does not fit."""
         if self._lines < 1 or self._bytes < size:
             return False
         self._lines, self._bytes = self._lines - 1, self._bytes - size
         return True
 
 
-class _Kept:
+class _ExcerptBuilder:
     def __init__(self, room: Room) -> None:
-        self._room = room
-        self._most_lines, self._most_bytes = _MORE * room.lines, _MORE * room.bytes
+        self._limits = room
+        self._max_lines, self._max_bytes = _TAIL_SLACK * room.lines, _TAIL_SLACK * room.bytes
         self._records: Records | None = None
         self._read = self._skipped = self._binary = self._blank = 0
         self._numbered_to: int | None = None
         self._tail: deque[tuple[int, bytes]] = deque()
         self._tail_bytes = 0
         self._before: dict[int, bytes] = {}
-        self._noted: set[int] = set()
-        self._noted_to = 0
+        self._marked: set[int] = set()
+        self._marked_to = 0
         part = room.bytes // 10
-        self._start = _Budget(_START, part)
-        self._worse = _Budget(room.lines // 4, 2 * part)
-        self._others = _Budget(room.lines // 20, part)
-        self._lasts = _Budget(room.lines // 10, part)
+        self._start = _Budget(_HEAD_LINES, part)
+        self._error_budget = _Budget(room.lines // 4, 2 * part)
+        self._info_budget = _Budget(room.lines // 20, part)
+        self._last_line_budget = _Budget(room.lines // 10, part)
 
     def skip(self, skipped: Skipped) -> None:
         if skipped.within_line:
@@ -117,7 +117,7 @@ class _Kept:
         records = self._records
         if records is not None and records.add(line):
             if records.is_first:
-                self._note(records, number, len(line))
+                self._mark_line(records, number, len(line))
             kind = records.kind
         else:
             kind = Kind.UNREADABLE if is_binary(line) else Kind.START if line and not line.isspace() else Kind.BLANK
@@ -126,15 +126,15 @@ class _Kept:
         elif kind is Kind.BLANK:
             self._blank += 1
         else:
-            kept = line if len(line) <= _LONGEST else _shorter(line)
-            self._tail.append((number, kept))
-            self._tail_bytes += len(kept)
-            if self._tail_bytes > self._most_bytes or len(self._tail) > self._most_lines:
-                self._make_room()
+            truncated = line if len(line) <= _MAX_LINE_BYTES else _truncate_line(line)
+            self._tail.append((number, truncated))
+            self._tail_bytes += len(truncated)
+            if self._tail_bytes > self._max_bytes or len(self._tail) > self._max_lines:
+                self._trim_tail()
 
-    def _make_room(self) -> None:
-        """The oldest lines of the tail go; nothing is taken apart before the first does."""
-        if len(self._tail) <= self._room.lines and self._tail_bytes <= self._room.bytes:
+    def _trim_tail(self) -> None:
+        """Evict the oldest lines from the tail. Record parsing is deferred until the first eviction."""
+        if len(self._tail) <= self._limits.lines and self._tail_bytes <= self._limits.bytes:
             return
         if self._records is None:
             self._records = Records(_LIMITS)
@@ -145,51 +145,55 @@ class _Kept:
                 at = number
                 self._records.add(line)
                 if self._records.is_first:
-                    self._note(self._records, number, len(line))
-        while self._tail and (len(self._tail) > self._room.lines or self._tail_bytes > self._room.bytes):
+                    self._mark_line(self._records, number, len(line))
+        while self._tail and (len(self._tail) > self._limits.lines or self._tail_bytes > self._limits.bytes):
             number, line = self._tail.popleft()
             self._tail_bytes -= len(line)
-            if number in self._noted or (number <= _START and self._start.spend(len(line))):
+            if number in self._marked or (number <= _HEAD_LINES and self._start.spend(len(line))):
                 self._before[number] = line
-                self._noted.discard(number)
+                self._marked.discard(number)
 
-    def _note(self, records: Records, number: int, size: int) -> None:
-        """The line that was added last belongs to the first record of its kind."""
+    def _mark_line(self, records: Records, number: int, size: int) -> None:
+        """Mark the latest line for retention, as part of the first record of its template."""
         opened, level = records.opened, records.level
         if level < Level.WARN:
-            if opened == number and self._others.spend(size):
-                self._noted.add(number)
+            if opened == number and self._info_budget.spend(size):
+                self._marked.add(number)
             return
-        for one in range(max(opened, self._noted_to + 1), min(number, opened + _TRACE) + 1):
-            if self._worse.spend(min(size, _LONGEST)):
-                self._noted.add(one)
-        self._noted_to = number
+        for line_number in range(max(opened, self._marked_to + 1), min(number, opened + _MAX_TRACE_LINES) + 1):
+            if self._error_budget.spend(min(size, _MAX_LINE_BYTES)):
+                self._marked.add(line_number)
+        self._marked_to = number
 
     def excerpt(self) -> Excerpt:
-        """What was kept so far."""
-        self._make_room()
-        found = {number: line.decode("utf-8", "replace") for number, line in self._before.items()}
-        begins = self._tail[0][0] if self._tail else 0
-        for last in self._told(self._records) if self._records is not None else ():
-            if 0 < last.place < begins and last.place not in found and self._lasts.spend(len(last.text)):
-                found[last.place] = last.text
-        found |= {number: line.decode("utf-8", "replace") for number, line in self._tail}
-        legible = [(number, line) for number, line in sorted(found.items()) if not is_garbled(line)]
+        """Return the excerpt of the lines added so far."""
+        self._trim_tail()
+        by_number = {number: line.decode("utf-8", "replace") for number, line in self._before.items()}
+        tail_start = self._tail[0][0] if self._tail else 0
+        for last in self._key_occurrences(self._records) if self._records is not None else ():
+            if (
+                0 < last.place < tail_start
+                and last.place not in by_number
+                and self._last_line_budget.spend(len(last.text))
+            ):
+                by_number[last.place] = last.text
+        by_number |= {number: line.decode("utf-8", "replace") for number, line in self._tail}
+        legible = [(number, line) for number, line in sorted(by_number.items()) if not is_garbled(line)]
         cleaned = [(number, text, len(line) > MAX_LINE) for number, line in legible if (text := clean_line(line))]
         numbered = self._numbered_to if self._numbered_to is not None else self._read
         return Excerpt(
             lines=tuple(text for _, text, _ in cleaned),
             numbers=tuple(number if number <= numbered else 0 for number, _, _ in cleaned),
             total=self._read,
-            left_out=self._read - len(found) - self._blank - self._binary,
+            left_out=self._read - len(by_number) - self._blank - self._binary,
             skipped_bytes=self._skipped,
-            binary=self._binary + len(found) - len(legible),
+            binary=self._binary + len(by_number) - len(legible),
             cut=sum(cut for _, _, cut in cleaned),
         )
 
     @staticmethod
-    def _told(records: Records) -> Iterable[Occurrence]:
-        """Of each failure the first and the last line, of each kind of warning and error the last."""
+    def _key_occurrences(records: Records) -> Iterable[Occurrence]:
+        """Yield the first and last line of each failure, and the last line of each warning and error template."""
         summary = records.summary()
         for failure in summary.failures:
             yield from (failure.first, failure.last)

@@ -1,4 +1,4 @@
-"""What log lines say of failures of dependencies and of resources: a kind, and whom it is about."""
+"""Classify dependency and resource failures in log lines, and extract the affected address."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class FailureKind(enum.StrEnum):
     DISCONNECTED = "ConnectionLost"
     """Reset, broken pipe, closed by the other side."""
     UNAVAILABLE = "Unavailable"
-    """It answers, and says that it cannot serve: no healthy upstream, starting up, gRPC UNAVAILABLE."""
+    """The server responds but cannot serve: no healthy upstream, starting up, gRPC UNAVAILABLE."""
     UPSTREAM_5XX = "Upstream5xx"
     OVERLOADED = "Overloaded"
     """Rate limits, full queues, open circuit breakers, gRPC RESOURCE_EXHAUSTED."""
@@ -35,7 +35,7 @@ class FailureKind(enum.StrEnum):
     DEADLOCK = "Deadlock"
     LOCKED = "LockTimeout"
     MISSING = "NotThere"
-    """The database, table, queue or topic that is asked for does not exist."""
+    """The requested database, table, queue or topic does not exist."""
     OUT_OF_MEMORY = "OutOfMemory"
     DISK_FULL = "DiskFull"
     TOO_MANY_FILES = "TooManyOpenFiles"
@@ -43,15 +43,15 @@ class FailureKind(enum.StrEnum):
 
     @property
     def remote(self) -> bool:
-        """Whether it is, or may be, about somebody else than the program that writes the line."""
+        """Whether the failure may be in a dependency rather than in the process that logged it."""
         return self not in (FailureKind.ADDRESS_IN_USE, FailureKind.TOO_MANY_FILES)
 
 
 LONGEST = 4096
-"""Bytes of a line that are looked at."""
+"""Maximum length of a line that is searched."""
 
-_MEANINGS = {
-    # What a server answers before it closes the connection says more than that it closed it: the cause comes first.
+_CATEGORIES = {
+    # Causes come first: a server's error is more informative than the disconnect that follows it.
     FailureKind.AUTH: ("AuthenticationFailed", "Unauthorized"),
     FailureKind.TOO_MANY_CONNECTIONS: ("TooManyConnections",),
     FailureKind.DEADLOCK: ("Deadlock",),
@@ -73,7 +73,7 @@ _MEANINGS = {
     FailureKind.PERMISSION: ("PermissionDenied", "Forbidden"),
     FailureKind.MISSING: ("NotThere",),
 }
-"""In the order in which they decide, where a line tells of several."""
+"""Lexicon categories per failure kind, in order of precedence."""
 _HOST = r"(?:[A-Za-z0-9_](?:[A-Za-z0-9_.-]{0,250}[A-Za-z0-9_])?|\[[0-9A-Fa-f:.]{2,45}\])"
 _PORT = r"(?P<port>[0-9]{1,5})"
 _ADDRESSES = tuple(
@@ -103,14 +103,14 @@ _LOCAL = re.compile(r"(?:0\.0\.0\.0|\[::\])$")
 
 @cache
 def _patterns() -> list[tuple[FailureKind, str, Phrase]]:
-    """With the name of the system whose phrase it is, or empty."""
-    named = lexicon.systems()
+    """Return (failure kind, product name or empty string, phrase) for every failure pattern."""
+    products = lexicon.systems()
     return [
-        (kind, named[system][0] if system in named else "", Phrase(phrase))
-        for kind, meanings in _MEANINGS.items()
+        (kind, products[system][0] if system in products else "", Phrase(phrase))
+        for kind, meanings in _CATEGORIES.items()
         for meaning in meanings
-        for system, told in lexicon.entries()[meaning].items()
-        for phrase, _ in told
+        for system, entries in lexicon.entries()[meaning].items()
+        for phrase, _ in entries
     ]
 
 
@@ -121,9 +121,9 @@ def _index() -> PhraseIndex:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """``dependency`` is ``host`` or ``host:port`` as the line writes it, empty where it names none.
+    """A logged failure. ``dependency`` is the ``host`` or ``host:port`` in the line, if any.
 
-    ``system`` is the product (PostgreSQL, Redis, ...) where words or the port tell, else empty.
+    ``system`` is the product, such as PostgreSQL, if the text or port identifies it.
     """
 
     kind: FailureKind
@@ -132,25 +132,25 @@ class Failure:
 
 
 def failure_in(line: str) -> Failure | None:
-    """The failure that a line tells of, or None. The first kind in the table decides."""
+    """Return the highest-precedence failure that a line reports, or None."""
     text = line[:LONGEST]
     lowered = text.lower()
     for n in _index().possible(lowered):
         kind, system, phrase = _patterns()[n]
         if phrase.search(text, lowered):
-            return Failure(kind, _dependency(text) if kind.remote else "", system or system_of(lowered))
+            return Failure(kind, _extract_address(text) if kind.remote else "", system or system_of(lowered))
     return None
 
 
 def system_of(lowered: str) -> str:
-    """The product that a lower-case text is about, or empty."""
+    """Return the product that a lowercased text refers to, or an empty string."""
     return next((name for name, texts in lexicon.systems().values() if any(text in lowered for text in texts)), "")
 
 
-def _dependency(text: str) -> str:
-    for form in _ADDRESSES:
-        for found in form.finditer(text):
-            host, port = found["host"].rstrip("."), found.groupdict().get("port")
+def _extract_address(text: str) -> str:
+    for pattern in _ADDRESSES:
+        for match in pattern.finditer(text):
+            host, port = match["host"].rstrip("."), match.groupdict().get("port")
             if _SOURCE_FILE.search(host) or _LOCAL.match(host) or host.isdigit() or (port and int(port) > 65535):
                 continue
             return f"{host}:{port}" if port else host

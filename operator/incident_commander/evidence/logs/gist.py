@@ -1,4 +1,4 @@
-"""What a log line says, without what its logger writes before it: time, process, level, thread, class."""
+"""Extract the message from a log line by stripping the timestamp, process, level, thread and class."""
 
 from __future__ import annotations
 
@@ -22,39 +22,39 @@ _BEFORE = re.compile(
     r"|(?<=--- )\[?[\w-]+\]? [\w.$]+ +: )"
     r"[: ]*"
 )
-"""One thing that stands before a message."""
-_OF_RUNTIME = re.compile(r"\A\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d+)?Z (?=\[?\d{4}[-/]|[a-z]\w*=)")
-"""The time that ``kubectl logs --timestamps`` writes before the program's own, or before its pairs (logfmt)."""
+"""One logger prefix."""
+_RUNTIME_TIMESTAMP = re.compile(r"\A\d{4}-\d\d-\d\dT[\d:]{8}(?:\.\d+)?Z (?=\[?\d{4}[-/]|[a-z]\w*=)")
+"""The timestamp that ``kubectl logs --timestamps`` adds before the application's timestamp or logfmt fields."""
 _MOST = 12
 _QUOTED = re.compile(r'"((?:[^"\\]|\\.)*)"')
 
 
 def gist(line: str, limit: int = 400, *, about: re.Pattern[str] | None = None) -> str:
-    """The message, in at most ``limit`` characters.
+    """Return the message of a log line in at most ``limit`` characters.
 
-    ``about``: of a record with several messages, lines or fields the one that matches.
+    If the record has several messages or fields, prefer the one that matches ``about``.
     """
-    line = _OF_RUNTIME.sub("", line)
-    said = message_of(line, len(line))
-    if about is not None and (len(said) > limit or about.search(said) is None):
-        said = next(filter(about.search, (*parts_of(line), *_QUOTED.findall(line))), said)
-    bare = _bare(said)
+    line = _RUNTIME_TIMESTAMP.sub("", line)
+    message = message_of(line, len(line))
+    if about is not None and (len(message) > limit or about.search(message) is None):
+        message = next(filter(about.search, (*parts_of(line), *_QUOTED.findall(line))), message)
+    bare = _strip_prefixes(message)
     match = about.search(bare) if about is not None and len(bare) > limit else None
-    return shortened(bare[_before(match, limit) :] if match is not None else bare, limit)
+    return shortened(bare[_find_start(match, limit) :] if match is not None else bare, limit)
 
 
-def _before(match: re.Match[str], limit: int) -> int:
-    """Where to begin so that the match is not what is left out: at a word, some way before it."""
+def _find_start(match: re.Match[str], limit: int) -> int:
+    """Return a word boundary shortly before the match, so that truncation does not remove the match."""
     start = match.start() - limit // 4
     return match.string.find(" ", start) + 1 if start > 0 and match.end() > limit // 2 else 0
 
 
-def _bare(text: str) -> str:
+def _strip_prefixes(text: str) -> str:
     stamp = STAMP.match(text.encode("utf-8", "replace"))
     rest = text.encode("utf-8", "replace")[stamp.end() :].decode("utf-8", "replace") if stamp is not None else text
     for _ in range(_MOST):
-        found = _BEFORE.match(rest)
-        if found is None or found.end() == len(rest):
+        prefix = _BEFORE.match(rest)
+        if prefix is None or prefix.end() == len(rest):
             break
-        rest = rest[found.end() :]
+        rest = rest[prefix.end() :]
     return rest or text

@@ -1,4 +1,4 @@
-"""What one line is: the head of a record with its level and message, or a continuation of the record before it."""
+"""Classify a log line as the start of a record, with level and message, or as a continuation."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from incident_commander.evidence.structured import relayed
 
 
 class Kind(enum.IntEnum):
-    """What a line does to the record before it."""
+    """The role of a line in a multi-line log record."""
 
     START = 0
     """Begins a record."""
@@ -34,14 +34,14 @@ class Kind(enum.IntEnum):
 
 
 class Head(NamedTuple):
-    """``message`` is what templates are made of; ``trace`` a stack trace that came in a field of it."""
+    """A parsed line. ``message`` is the input for templates; ``trace`` is a stack trace from a JSON field."""
 
     kind: Kind
     level: Level = Level.UNKNOWN
     message: bytes = b""
     trace: tuple[str, ...] = ()
     panics: bool = False
-    """A Go or Rust panic: what follows may begin at the line's start and still belong to it."""
+    """True for a Go or Rust panic, whose continuation lines may be unindented."""
 
 
 _KUBELET = re.compile(rb"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{8,9}(?:Z|[+-]\d\d:\d\d) (?:std(?:out|err) [FP] )?")
@@ -58,13 +58,13 @@ _CONTINUED = re.compile(
     rb"|#\d+ |Stack trace:|[}\])]+[;,]?$|note: run with `|note: Some details|stack (?:backtrace|traceback):|thrown in "
     rb"|from \S+:\d+:in "
 )
-_OF_PROCESS = re.compile(rb"\[\w+\] <\d+\.\d+\.\d+> ?(?:$|(?= ))")
+_ERLANG_PREFIX = re.compile(rb"\[\w+\] <\d+\.\d+\.\d+> ?(?:$|(?= ))")
 """RabbitMQ writes each line of one report as a record, with the Erlang process before it."""
 _CALL = re.compile(rb"[\w./\-*()\[\]{}$]+\([^()]*\)$")
 _CATEGORY = re.compile(rb"(?:trce|dbug|info|warn|fail|crit): \S+\[\d+\]$")
 _PANICS = (b"panic: ", b"fatal error: ", b"runtime: ", b"thread '")
 _BINARY = bytes(set(range(32)) - {9, 10, 13, 27}) + b"\x7f"
-_MOST_BINARY = 0.1
+_MAX_CONTROL_RATIO = 0.1
 
 _MESSAGE = ("message", "msg", "log", "event", "@m", "text", "body")
 _LEVEL = ("level", "severity", "error_severity", "lvl", "log.level", "@l", "levelname", "loglevel", "severityText")
@@ -80,39 +80,39 @@ _TRACE = (
     "traceback",
 )
 _ACCESS = ("method", "path", "uri", "status", "status_code", "response_code", "response_flags", "upstream_cluster")
-_SERVED = re.compile(rb'(HTTP/[\d.]+"?\s+)([1-5])\d\d\b')
-_LONGEST_JSON = 32 * 1024
+_HTTP_STATUS = re.compile(rb'(HTTP/[\d.]+"?\s+)([1-5])\d\d\b')
+_MAX_JSON_BYTES = 32 * 1024
 _TRACE_LINES = 30
 
 
 def head_of(line: bytes, *, unwrap: bool = True) -> Head:
-    """What a line without its end is. Never raises."""
+    """Parse a log line without its line terminator. Never raises."""
     if is_binary(line):
         return Head(Kind.UNREADABLE)
     text = _ESCAPES.sub(b"", line) if b"\x1b" in line else line
-    if found := _KUBELET.match(text):
-        text = text[found.end() :]
+    if prefix := _KUBELET.match(text):
+        text = text[prefix.end() :]
     text = text.rstrip()
     if not text:
         return Head(Kind.BLANK)
     if text[:1] in b" \t":
         return Head(Kind.INDENTED, message=text.strip())
-    if text[:1] == b"{" and len(text) <= _LONGEST_JSON and (found_json := _structured(text, unwrap)) is not None:
-        return found_json
+    if text[:1] == b"{" and len(text) <= _MAX_JSON_BYTES and (json_head := _parse_json(text, unwrap)) is not None:
+        return json_head
     stamp = STAMP.match(text)
-    return _plain(text[stamp.end() :] if stamp is not None else text, stamped=stamp is not None)
+    return _parse_plain(text[stamp.end() :] if stamp is not None else text, stamped=stamp is not None)
 
 
 def level_in(line: str) -> Level:
-    """The level of a line, in JSON too, that may begin with a time, as ``kubectl logs --timestamps`` writes one."""
+    """Return the level of a plain or JSON log line, skipping any leading timestamp."""
     raw = line.encode("utf-8", "replace")
     stamp = STAMP.match(raw)
     rest = raw[stamp.end() :] if stamp is not None else raw
     return head_of(rest).level if rest.startswith(b"{") else levels.level_of(rest)
 
 
-def _plain(rest: bytes, *, stamped: bool) -> Head:
-    # To look for a text first that is in every match costs a tenth of trying to match.
+def _parse_plain(rest: bytes, *, stamped: bool) -> Head:
+    # A substring check is ten times cheaper than the regex that it guards.
     if _CONTINUED.match(rest) or (b":  " in rest and _POSTGRES.match(rest)):
         return Head(Kind.CONTINUED, message=rest)
     if rest.startswith(b"Traceback (most recent call last)"):
@@ -125,19 +125,19 @@ def _plain(rest: bytes, *, stamped: bool) -> Head:
             return Head(Kind.THROWN, Level.FATAL if fatal else Level.ERROR, rest, panics=fatal)
         if rest.endswith(b")") and _CALL.match(rest):
             return Head(Kind.CALL, levels.level_of(rest), rest)
-    if b"] <" in rest and (found := _OF_PROCESS.match(rest)) is not None:
-        more = rest[found.end() :].strip()
-        return Head(Kind.INDENTED if more else Kind.BLANK, message=more)
-    if b"HTTP/" in rest and (served := _SERVED.search(rest)) is not None:
-        shown = rest[: served.end(1)] + served[2] + b"xx" + rest[served.end() :]
-        # An access log says no level: what it says is the status.
-        level = levels.level_of(rest) or (Level.ERROR if served[2] == b"5" else Level.UNKNOWN)
+    if b"] <" in rest and (prefix := _ERLANG_PREFIX.match(rest)) is not None:
+        message = rest[prefix.end() :].strip()
+        return Head(Kind.INDENTED if message else Kind.BLANK, message=message)
+    if b"HTTP/" in rest and (status := _HTTP_STATUS.search(rest)) is not None:
+        shown = rest[: status.end(1)] + status[2] + b"xx" + rest[status.end() :]
+        # Access logs have no level, so derive it from the HTTP status.
+        level = levels.level_of(rest) or (Level.ERROR if status[2] == b"5" else Level.UNKNOWN)
         return Head(Kind.START, level, shown)
     return Head(Kind.START, levels.level_of(rest), rest, panics=rest.startswith(_PANICS))
 
 
-def _structured(text: bytes, unwrap: bool) -> Head | None:
-    """A JSON record, or None when it is none."""
+def _parse_json(text: bytes, unwrap: bool) -> Head | None:
+    """Parse a JSON log record. Return None if the text is not a JSON object."""
     try:
         record = json.loads(text)
     except (ValueError, RecursionError):
@@ -147,16 +147,16 @@ def _structured(text: bytes, unwrap: bool) -> Head | None:
     record = relayed(record)
     if unwrap and "stream" in record and isinstance(record.get("log"), str):
         return head_of(record["log"].encode("utf-8", "replace"), unwrap=False)  # Docker's json-file
-    message = _first(record, _MESSAGE)
+    message = _first_text_field(record, _MESSAGE)
     parts = [message] if message else [f"{key}={record[key]}" for key in _ACCESS if key in record]
-    error = _first(record, _ERROR)
+    error = _first_text_field(record, _ERROR)
     if error and error not in message:
         parts.append(f"error={error.splitlines()[0]}")
     shown = " ".join(parts) or " ".join(f"{key}={value}" for key, value in list(record.items())[:16])
-    trace = _first(record, _TRACE) or (error if "\n" in error else "")
-    below = record.get("log")
-    written = [*map(record.get, _LEVEL), below.get("level") if isinstance(below, dict) else None]
-    level = next((found for value in written if (found := levels.of_value(value))), Level.UNKNOWN)
+    trace = _first_text_field(record, _TRACE) or (error if "\n" in error else "")
+    nested = record.get("log")
+    level_values = [*map(record.get, _LEVEL), nested.get("level") if isinstance(nested, dict) else None]
+    level = next((parsed for value in level_values if (parsed := levels.of_value(value))), Level.UNKNOWN)
     lines = message.splitlines()[1:] + trace.splitlines()
     first = shown.split("\n", 1)[0].encode("utf-8", "replace")
     if level is Level.UNKNOWN and not any(key in record for key in _LEVEL):
@@ -164,7 +164,7 @@ def _structured(text: bytes, unwrap: bool) -> Head | None:
     return Head(Kind.START, level, first, tuple(lines[:_TRACE_LINES]))
 
 
-def _first(record: dict[str, Any], keys: tuple[str, ...]) -> str:
+def _first_text_field(record: dict[str, Any], keys: tuple[str, ...]) -> str:
     for key in keys:
         value = record.get(key)
         if isinstance(value, dict):
@@ -179,13 +179,13 @@ def _first(record: dict[str, Any], keys: tuple[str, ...]) -> str:
 
 
 def is_binary(line: bytes) -> bool:
-    """Whether more than a tenth of the line are control characters, or more than a third of it is no UTF-8."""
+    """Return True if over a tenth of the line is control characters, or over a third is invalid UTF-8."""
     odd = len(line) - len(line.translate(None, _BINARY))
-    if odd > _MOST_BINARY * len(line) and odd > 1:
+    if odd > _MAX_CONTROL_RATIO * len(line) and odd > 1:
         return True
     return not line.isascii() and is_garbled(line.decode("utf-8", "replace"))
 
 
 def is_garbled(text: str) -> bool:
-    """Whether more than a third of what was decoded stands for bytes that are no UTF-8."""
+    """Return True if over a third of the decoded text is Unicode replacement characters."""
     return text.count("\ufffd") * 3 > len(text)

@@ -1,4 +1,4 @@
-"""How bad a log record says it is, in whatever way its library writes it."""
+"""Detect the severity level of a log record in common logging formats."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Mapping
 
 
 class Level(enum.IntEnum):
-    """In rising order, by the numbers of pino and bunyan. UNKNOWN: the record does not say."""
+    """Log levels, numbered as in pino and bunyan. UNKNOWN means that the record has no level."""
 
     UNKNOWN = 0
     TRACE = 10
@@ -18,10 +18,10 @@ class Level(enum.IntEnum):
     ERROR = 50
     FATAL = 60
 
-    __hash__ = int.__hash__  # that of enum is a function in Python, and levels are keys for every line
+    __hash__ = int.__hash__  # Enum.__hash__ is slow, and levels are hashed for every line
 
 
-_WORDS: Mapping[bytes, Level] = {
+_LEVEL_NAMES: Mapping[bytes, Level] = {
     **dict.fromkeys((b"trace", b"trce", b"verbose", b"verb", b"finest", b"finer", b"all"), Level.TRACE),
     **dict.fromkeys((b"debug", b"dbug", b"debug1", b"debug2", b"fine", b"dbg", b"d"), Level.DEBUG),
     **dict.fromkeys(
@@ -44,7 +44,7 @@ _UPPER = re.compile(
     rb"(?<![\w.])(TRACE|DEBUG\d?|INFO|NOTICE|WARN|WARNING|ERROR|ERR|SEVERE|FATAL|CRITICAL|CRIT|PANIC|EMERG)(?![\w.(=])"
 )
 _DOTNET = re.compile(rb"(trce|dbug|info|warn|fail|crit): ")
-_LOWER = re.compile(  # behind the name of a program, as GNU's have it (https://www.gnu.org/prep/standards/, "Errors")
+_LOWER = re.compile(  # may follow the command name (https://www.gnu.org/prep/standards/, "Errors")
     rb"(?:[\w./-]{1,60}: (?=[A-Za-z]{4,8}: ))?"
     rb"(trace|debug|info|notice|warn|warning|error|err|fatal|critical|panic)(?:\[[^\]]*\])?:? ",
     re.IGNORECASE,
@@ -57,16 +57,16 @@ _THROWN = re.compile(
 )
 
 SEARCHED = 160
-"""Bytes of a record's head in which a level is looked for: later words are part of the message."""
+"""Leading bytes searched for a level; later words belong to the message."""
 
 
 def named(word: bytes) -> Level:
-    """The level of a word such as ``warn`` or ``ERROR``; UNKNOWN for any other word."""
-    return _WORDS.get(word.lower(), Level.UNKNOWN)
+    """Return the level for a name such as ``warn`` or ``ERROR``, or UNKNOWN."""
+    return _LEVEL_NAMES.get(word.lower(), Level.UNKNOWN)
 
 
 def of_value(value: object) -> Level:
-    """The level of a field of a structured record: a word, or a number as pino and bunyan write it."""
+    """Return the level for a structured field's value: a name, or a pino or bunyan number."""
     if isinstance(value, bool) or value is None:
         return Level.UNKNOWN
     if isinstance(value, (int, float)):
@@ -75,41 +75,41 @@ def of_value(value: object) -> Level:
 
 
 def level_of(head: bytes) -> Level:
-    """The level in the first line of a record, whose timestamp was taken off."""
+    """Return the level in a record's first line, which must have its timestamp removed."""
     text = head[:SEARCHED]
-    if found := _DOTNET.match(text):
-        return named(found[1])
-    if b"PHP message: " in text and _OF_PHP.search(text):
+    if match := _DOTNET.match(text):
+        return named(match[1])
+    if b"PHP message: " in text and _PHP_FATAL.search(text):
         return Level.ERROR
     low = text.lower()
-    if (b"level" in low or b"lvl" in low or b"severity" in low) and (found := _LOGFMT.search(text)):
-        return named(found[1])
-    if found := _LETTER.match(text):
-        return named(found[1] or found[2])
-    if found := _BRACKETED.search(text):
-        return named(found[1])
-    if text != low and (found := _UPPER.search(text)):
-        return named(found[1])
+    if (b"level" in low or b"lvl" in low or b"severity" in low) and (match := _LOGFMT.search(text)):
+        return named(match[1])
+    if match := _LETTER.match(text):
+        return named(match[1] or match[2])
+    if match := _BRACKETED.search(text):
+        return named(match[1])
+    if text != low and (match := _UPPER.search(text)):
+        return named(match[1])
     if thrown(text):
         return Level.ERROR
-    if found := _LOWER.match(text):
-        return named(found[1])
+    if match := _LOWER.match(text):
+        return named(match[1])
     return Level.UNKNOWN
 
 
 _RELAYED = re.compile(rb"(ERROR|FATAL|PANIC|SEVERE|CRITICAL):? ")
 
 
-_OF_PHP = re.compile(rb"PHP message: (?:PHP )?(?:Fatal|Uncaught)")
-"""PHP-FPM says so of all that a script writes to its error log, and calls it a notice."""
+_PHP_FATAL = re.compile(rb"PHP message: (?:PHP )?(?:Fatal|Uncaught)")
+"""Fatal script errors, which PHP-FPM logs at NOTICE like all script output."""
 
 
 def relayed(message: bytes) -> Level:
-    """The level with which a message itself begins: of another program, whose output its logger passes on as INFO."""
-    found = _RELAYED.match(message)
-    return named(found[1]) if found is not None else Level.UNKNOWN
+    """Return the level that starts a message, as when a subprocess's errors are forwarded at INFO."""
+    match = _RELAYED.match(message)
+    return named(match[1]) if match is not None else Level.UNKNOWN
 
 
 def thrown(text: bytes) -> bool:
-    """Whether the line is what a runtime prints of an exception or panic, with its type in front."""
+    """Return True if the line starts an exception or panic report."""
     return _THROWN.match(text) is not None

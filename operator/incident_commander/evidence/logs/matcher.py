@@ -1,9 +1,8 @@
-"""Phrases of log lines, found whatever the case of their letters.
+"""Fast case-insensitive pattern matching for log lines.
 
-``re`` tries a pattern at every place of a line, and Python finds plain text hundreds of times as fast. So each pattern
-is searched only where a text stands that all its matches hold. The text follows from the pattern, as in RE2's
-FilteredRE2 (https://github.com/google/re2/blob/main/re2/filtered_re2.h). A pattern that ignores case is slow as well,
-so what stands in no line is told by the same pattern in lower case.
+Substring search is hundreds of times faster than ``re``, so a pattern runs only on lines that contain one of its
+required literals, as in RE2's FilteredRE2 (https://github.com/google/re2/blob/main/re2/filtered_re2.h).
+``re.IGNORECASE`` is also slow, so a lowercased copy of the pattern rejects non-matching lines first.
 """
 
 from __future__ import annotations
@@ -24,30 +23,30 @@ _TOKEN = re.compile(
     re.DOTALL,
 )
 """Plain text, an escape, a set of characters, a count, a reference, the start of a group, or one character."""
-_LOOKS = ("(?=", "(?!", "(?<=", "(?<!")
-_ANY_NUMBER = ("?", "*", "{")
-_SIGNS = "^$.+?*{("
-_SHORT = 2
-"""A single letter is in every other line."""
+_LOOKAROUNDS = ("(?=", "(?!", "(?<=", "(?<!")
+_QUANTIFIERS = ("?", "*", "{")
+_METACHARACTERS = "^$.+?*{("
+_MIN_LITERAL_LENGTH = 2
+"""A single letter is too common to be a useful prefilter."""
 
 
 class Phrase:
-    """One pattern, as ``re`` takes it; ``(?-i:...)`` around a part whose case matters."""
+    """A case-insensitive regular expression. Wrap case-sensitive parts in ``(?-i:...)``."""
 
     def __init__(self, pattern: str) -> None:
         self.pattern = pattern
 
     @cached_property
     def texts(self) -> tuple[str, ...]:
-        """In lower case; every match holds one of them."""
-        found = required(self.pattern)
-        if not found:
-            raise ValueError(f"no text stands in all that matches {self.pattern!r}: add a word that does")
-        return found
+        """Lowercase literals, of which every match contains at least one."""
+        literals = required(self.pattern)
+        if not literals:
+            raise ValueError(f"pattern {self.pattern!r} has no required literal: add a word that every match contains")
+        return literals
 
     @cached_property
     def compiled(self) -> re.Pattern[str]:
-        """The pattern, whatever the case of the letters."""
+        """The compiled case-insensitive pattern."""
         return re.compile(self.pattern, re.IGNORECASE)
 
     @cached_property
@@ -56,31 +55,31 @@ class Phrase:
         return re.compile(pattern) if pattern is not None else None
 
     def search(self, line: str, low: str) -> re.Match[str] | None:
-        """As ``re.Pattern.search``; ``low`` is the line in lower case."""
+        """Search the line for the pattern. ``low`` is the lowercased line."""
         for text in self.texts:
             if text in low:
                 return self.found_in(line, low)
         return None
 
     def found_in(self, line: str, low: str) -> re.Match[str] | None:
-        """The same where one of the texts is known to stand in the line."""
+        """Search a line that has already passed the literal prefilter."""
         if line.isascii() and self._lowered is not None and self._lowered.search(low) is None:
             return None
         return self.compiled.search(line)
 
 
 class Phrases:
-    """Phrases with one meaning."""
+    """A group of log patterns that are searched together."""
 
     def __init__(self, patterns: Iterable[str | Phrase]) -> None:
-        self._phrases = [Phrase(one) if isinstance(one, str) else one for one in patterns]
+        self._phrases = [Phrase(item) if isinstance(item, str) else item for item in patterns]
         self.patterns = tuple(phrase.pattern for phrase in self._phrases)
 
     def __iter__(self) -> Iterator[Phrase]:
         return iter(self._phrases)
 
     def with_texts(self, texts: Collection[str]) -> Phrases:
-        """Those that one of these texts stands for."""
+        """Return the patterns that have one of ``texts`` as a required literal."""
         return Phrases(phrase for phrase in self._phrases if texts and any(text in texts for text in phrase.texts))
 
     @cached_property
@@ -89,11 +88,11 @@ class Phrases:
 
     @cached_property
     def texts(self) -> tuple[str, ...]:
-        """In lower case; every match holds one of them."""
+        """Lowercase literals, of which every match contains at least one."""
         return tuple(dict.fromkeys(text for text, _ in self._by_text))
 
     def search(self, line: str) -> re.Match[str] | None:
-        """What the first phrase matches that is anywhere in the line."""
+        """Return the match of the first pattern that occurs in the line, or None."""
         line = line[:SEARCHED]
         low = line.lower()
         for text, phrase in self._by_text:
@@ -102,75 +101,75 @@ class Phrases:
         return None
 
     def match(self, line: str) -> re.Match[str] | None:
-        """The same for what the program says itself, not what it quotes."""
-        found = self.search(line)
-        if found is None or (own := own_words(line[:SEARCHED])) is line or self.search(own) is not None:
-            return found
+        """Search the line, ignoring matches that occur only in quoted text at INFO level or below."""
+        result = self.search(line)
+        if result is None or (unquoted := own_words(line[:SEARCHED])) is line or self.search(unquoted) is not None:
+            return result
         return None
 
 
 def holding(lines: Sequence[str], texts: Iterable[str]) -> Sequence[str]:
-    """The lines in which one of these texts stands, whatever the case; most logs have none, and cost one look."""
-    whole = "\n".join(lines).lower()
-    here = [text for text in texts if text in whole]
-    return [line for line in lines if any(text in line.lower() for text in here)] if here else ()
+    """Return the lines that contain any of the lowercase ``texts``, ignoring case."""
+    joined = "\n".join(lines).lower()
+    present = [text for text in texts if text in joined]
+    return [line for line in lines if any(text in line.lower() for text in present)] if present else ()
 
 
 @cache
 def required(pattern: str) -> tuple[str, ...]:
-    """Texts in lower case of which every match of a pattern holds one; empty where there are none."""
+    """Return lowercase literals of which every match of the pattern contains one; empty if there are none."""
     if _PLAIN.fullmatch(pattern):
         return (pattern.lower(),)
-    return _alternatives(_TOKEN.findall(pattern)[::-1])
+    return _parse_alternatives(_TOKEN.findall(pattern)[::-1])
 
 
-def _alternatives(tokens: list[str]) -> tuple[str, ...]:
-    """Reads (from the end of the list) to the end of a group."""
-    found: list[tuple[str, ...]] = []
+def _parse_alternatives(tokens: list[str]) -> tuple[str, ...]:
+    """Pop tokens up to the end of a regex group and return the required literals of its alternatives."""
+    branches: list[tuple[str, ...]] = []
     while True:
-        texts, sign = _sequence(tokens)
-        found.append(texts)
-        if sign != "|":
-            return tuple(dict.fromkeys(text for texts in found for text in texts)) if all(found) else ()
+        texts, terminator = _parse_sequence(tokens)
+        branches.append(texts)
+        if terminator != "|":
+            return tuple(dict.fromkeys(text for texts in branches for text in texts)) if all(branches) else ()
 
 
-def _sequence(tokens: list[str]) -> tuple[tuple[str, ...], str]:
-    """The best texts of one alternative, and the sign that ends it."""
-    choices, run, sign = list[tuple[str, ...]](), "", ""
-    while tokens and (sign := tokens.pop()) not in "|)":
-        if len(sign) > 1 and sign[0] not in "\\[({":
-            run += sign.lower()
+def _parse_sequence(tokens: list[str]) -> tuple[tuple[str, ...], str]:
+    """Pop one regex alternative and return its most selective literals and its terminating token."""
+    choices, run, token = list[tuple[str, ...]](), "", ""
+    while tokens and (token := tokens.pop()) not in "|)":
+        if len(token) > 1 and token[0] not in "\\[({":
+            run += token.lower()
             continue
-        text = sign[-1] if len(sign) == 1 or (sign[0] == "\\" and not sign[-1].isalnum()) else ""
-        optional = bool(tokens) and tokens[-1][0] in _ANY_NUMBER
-        if text and (len(sign) > 1 or text not in _SIGNS) and not optional:
+        text = token[-1] if len(token) == 1 or (token[0] == "\\" and not token[-1].isalnum()) else ""
+        optional = bool(tokens) and tokens[-1][0] in _QUANTIFIERS
+        if text and (len(token) > 1 or text not in _METACHARACTERS) and not optional:
             run += text.lower()
             continue
-        if sign[0] == "(" and not sign.startswith("(?P="):
-            inner = _alternatives(tokens)
-            optional = bool(tokens) and tokens[-1][0] in _ANY_NUMBER
-            choices += [inner] if inner and not optional and sign not in _LOOKS else []
-        if sign != "\\b":
-            choices, run = [*choices, (run,)] if len(run) >= _SHORT else choices, ""
-        sign = ""
-    choices += [(run,)] if len(run) >= _SHORT else []
-    return (choices[0] if len(choices) == 1 else max(choices, key=_rarity, default=())), sign
+        if token[0] == "(" and not token.startswith("(?P="):
+            inner = _parse_alternatives(tokens)
+            optional = bool(tokens) and tokens[-1][0] in _QUANTIFIERS
+            choices += [inner] if inner and not optional and token not in _LOOKAROUNDS else []
+        if token != "\\b":
+            choices, run = [*choices, (run,)] if len(run) >= _MIN_LITERAL_LENGTH else choices, ""
+        token = ""
+    choices += [(run,)] if len(run) >= _MIN_LITERAL_LENGTH else []
+    return (choices[0] if len(choices) == 1 else max(choices, key=_selectivity, default=())), token
 
 
-def _rarity(texts: tuple[str, ...]) -> float:
+def _selectivity(texts: tuple[str, ...]) -> float:
     return min(map(len, texts)) - len(texts) / 2
 
 
 _CAPITALS = re.compile(r"(\\.|\(\?P[<=]\w+)|[A-Z]+")
-"""Or what has capitals that are no text: an escape, and the name of a group."""
+"""Uppercase runs. Group 1 captures escapes and group names, whose case must be preserved."""
 _ODD_RANGE = re.compile(r"\[[^\]]*(?:(?<![A-Z])-[A-Z]|[A-Z]-(?![A-Z\]]))")
 
 
 def in_lower_case(pattern: str) -> str | None:
-    """The pattern for ASCII text in lower case; None where that would not find the same."""
+    """Convert a pattern to match lowercased ASCII text. Return None if that would change its matches."""
     if "(?-i:" in pattern or _ODD_RANGE.search(pattern):
         return None
-    return _CAPITALS.sub(lambda found: found[1] or found[0].lower(), pattern)
+    return _CAPITALS.sub(lambda match: match[1] or match[0].lower(), pattern)
 
 
 _QUOTED = re.compile(
@@ -181,10 +180,10 @@ _QUOTED = re.compile(
 
 
 def own_words(line: str) -> str:
-    """The line without quotations, where it is no complaint by its own level; else the line itself.
+    """Remove quoted text from a line logged at INFO level or below.
 
-    A program that is troubled may say so at INFO, but it does not put its own trouble between quotation marks: only
-    fields that are for that purpose (``msg="..."``), and JSON records, are quoted as a whole.
+    An application may log its own failure at INFO, but not in quotes. Message fields (``msg="..."``) and JSON records
+    are the exception and are preserved.
     """
     if ('"' not in line and "“" not in line) or line.lstrip().startswith("{"):
         return line

@@ -1,4 +1,4 @@
-"""Which of many phrases may stand in a text, by its words: most words of a log were asked about before."""
+"""A word index that narrows down which patterns can match a line. Lookups are cached, since log words repeat."""
 
 from __future__ import annotations
 
@@ -8,45 +8,45 @@ from collections.abc import Sequence
 from incident_commander.evidence.logs.matcher import Phrase
 
 _HEX = "0123456789abcdef-"
-_MOST, _LONGEST = 50_000, 40
-"""Words that are remembered, and characters of one."""
+_MAX_CACHED_WORDS, _MAX_WORD_LENGTH = 50_000, 40
+"""Limits on the number and length of cached words."""
 
 
 class PhraseIndex(dict[str, tuple[int, ...]]):
-    """By word, the places of the phrases that may match where it stands."""
+    """A map from a word to the indexes of the patterns that may match a line containing it."""
 
     def __init__(self, phrases: Sequence[Phrase]) -> None:
         super().__init__()
         texts = [(text, n) for n, phrase in enumerate(phrases) for text in phrase.texts]
-        stems = _stems({text for text, _ in texts})
-        held = Counter(stem for text, _ in texts for stem in stems if stem in text)
-        stems.sort(key=lambda stem: (-len(stem), held[stem]))  # the rarest of each text tells most
+        stems = _select_stems({text for text, _ in texts})
+        frequency = Counter(stem for text, _ in texts for stem in stems if stem in text)
+        stems.sort(key=lambda stem: (-len(stem), frequency[stem]))  # prefer the most selective stem
         self._by_stem: dict[str, set[int]] = {}
         for text, n in texts:
             if stem := next((stem for stem in stems if stem in text), ""):
                 self._by_stem.setdefault(stem, set()).add(n)
 
     def possible(self, lowered: str) -> list[int]:
-        """The places of those that may match a text in lower case, in order; none for most."""
-        of_word = self.__getitem__
+        """Return the sorted indexes of the patterns that may match a lowercased text."""
+        lookup = self.__getitem__
         words = lowered.split()
-        return sorted(set[int]().union(*map(of_word, words))) if any(map(of_word, words)) else []
+        return sorted(set[int]().union(*map(lookup, words))) if any(map(lookup, words)) else []
 
     def __missing__(self, word: str) -> tuple[int, ...]:
         if not word.strip(_HEX):
-            return ()  # an identifier, which comes once
-        found = tuple(n for stem, places in self._by_stem.items() if stem in word for n in places)
-        if len(word) <= _LONGEST:
-            if len(self) >= _MOST:
+            return ()  # hex IDs rarely repeat, so do not cache them
+        candidates = tuple(n for stem, indexes in self._by_stem.items() if stem in word for n in indexes)
+        if len(word) <= _MAX_WORD_LENGTH:
+            if len(self) >= _MAX_CACHED_WORDS:
                 self.clear()
-            self[word] = found
-        return found
+            self[word] = candidates
+        return candidates
 
 
-def _stems(texts: set[str]) -> list[str]:
-    """Few short strings, each within a word and no hexadecimal number, of which each text holds one.
+def _select_stems(texts: set[str]) -> list[str]:
+    """Return a small set of word fragments such that each text contains at least one.
 
-    Texts that are numbers have none: they stand in too many lines.
+    Hexadecimal fragments occur in too many lines and are excluded, so numeric texts have no stem.
     """
     holders = dict[str, set[str]]()
     for text in texts:
@@ -55,9 +55,9 @@ def _stems(texts: set[str]) -> list[str]:
         for gram in grams:
             if gram.strip(_HEX):
                 holders.setdefault(gram, set()).add(text)
-    found, left = list[str](), set[str]().union(*holders.values())
+    stems, uncovered = list[str](), set[str]().union(*holders.values())
     for gram in sorted(holders, key=lambda gram: (-len(gram), -len(holders[gram]), gram)):
-        if left & holders[gram]:
-            found.append(gram)
-            left -= holders[gram]
-    return found
+        if uncovered & holders[gram]:
+            stems.append(gram)
+            uncovered -= holders[gram]
+    return stems

@@ -1,4 +1,4 @@
-"""From bytes to lines, however many bytes: no line is longer than is allowed, and what was left out is said."""
+"""Split a byte stream of any size into length-limited lines, marking the skipped parts."""
 
 from __future__ import annotations
 
@@ -8,9 +8,9 @@ from typing import BinaryIO
 
 MAX_LINE = 64 * 1024
 """Bytes of one line; the rest of a longer one is left out."""
-_CHUNK = 128 * 1024
-_END = 1024 * 1024
-"""Bytes of a file's end that are read even when there is no time."""
+_CHUNK_BYTES = 128 * 1024
+_MIN_TAIL_BYTES = 1024 * 1024
+"""Bytes at the end of a file that are read even after the deadline."""
 
 CUT = "the rest of a line that is too long"
 BETWEEN = "between the parts that were sampled"
@@ -18,7 +18,7 @@ BETWEEN = "between the parts that were sampled"
 
 @dataclass(frozen=True, slots=True)
 class Skipped:
-    """In a stream of lines: so many bytes were not read here. Between lines: from then on no line has a number."""
+    """A marker for unread bytes in a line stream. Unless ``within_line``, later line numbers are unknown."""
 
     bytes: int
     reason: str
@@ -26,22 +26,22 @@ class Skipped:
 
 
 def lines_of(chunks: Iterable[bytes | Skipped], *, max_line: int = MAX_LINE) -> Iterator[bytes | Skipped]:
-    """Lines without their ends. Of a line longer than ``max_line`` the start is kept, followed by a ``Skipped``.
+    """Yield lines without terminators. A line over ``max_line`` is truncated and followed by a ``Skipped``.
 
-    A ``Skipped`` among the chunks takes the lines with it that it cuts in two.
+    Partial lines on either side of a ``Skipped`` chunk are dropped.
     """
-    lines = _Lines(max_line)
+    lines = _LineSplitter(max_line)
     for chunk in chunks:
         yield from lines.gap(chunk.bytes) if isinstance(chunk, Skipped) else lines.take(chunk)
     yield from lines.end()
 
 
-class _Lines:
+class _LineSplitter:
     def __init__(self, max_line: int) -> None:
         self._max_line = max_line
         self._rest = b""
         self._dropping = 0
-        """Bytes that were left out of the current line, whose start was told already."""
+        """Bytes dropped from the current line, whose start was already yielded."""
         self._lost = 0
         """Bytes that were left out since the last whole line."""
 
@@ -89,17 +89,16 @@ class _Lines:
 def sampled(
     file: BinaryIO, size: int, *, max_bytes: int, parts: int = 16, in_time: Callable[[], bool] = lambda: True
 ) -> Iterator[bytes | Skipped]:
-    """The lines of a seekable file of ``size`` bytes: all of them, or of a larger one than ``max_bytes`` a sample.
+    """Iterate over the lines of a seekable file, sampling it if ``size`` exceeds ``max_bytes``.
 
-    A sample is the first and the last quarter of ``max_bytes``, and between them ``parts`` pieces evenly spaced;
-    each piece begins after a line's end, and a ``Skipped`` stands for what lies between. Once it is not
-    ``in_time``, only the end of the file is read any more.
+    The start and end each get a quarter of ``max_bytes``, and ``parts`` evenly spaced pieces share the rest. Pieces
+    start at line boundaries and are separated by ``Skipped``. Once ``in_time`` returns False, only the end is read.
     """
-    return lines_of(_chunks(file, size, _pieces(size, max_bytes, parts), in_time))
+    return lines_of(_read_chunks(file, size, _plan_ranges(size, max_bytes, parts), in_time))
 
 
-def _pieces(size: int, max_bytes: int, parts: int) -> list[tuple[int, int]]:
-    """Where pieces begin and end; the last one ends with the file."""
+def _plan_ranges(size: int, max_bytes: int, parts: int) -> list[tuple[int, int]]:
+    """Return the (start, end) byte ranges to read. The last range reaches the end of the file."""
     if size <= max_bytes:
         return [(0, size)]
     edge = max_bytes // 4
@@ -109,21 +108,21 @@ def _pieces(size: int, max_bytes: int, parts: int) -> list[tuple[int, int]]:
     return [(0, edge), *((start, start + piece) for start in between), (size - edge, size)]
 
 
-def _chunks(
+def _read_chunks(
     file: BinaryIO, size: int, pieces: list[tuple[int, int]], in_time: Callable[[], bool]
 ) -> Iterator[bytes | Skipped]:
     read_to = 0
     for start, end in pieces:
         at = max(start, read_to)
         while at < end:
-            if at < size - _END and not in_time():
+            if at < size - _MIN_TAIL_BYTES and not in_time():
                 if end < size:
                     break
-                at = size - _END
+                at = size - _MIN_TAIL_BYTES
             if at > read_to:
                 yield Skipped(at - read_to, BETWEEN)
             file.seek(at)
-            chunk = file.read(min(_CHUNK, end - at))
+            chunk = file.read(min(_CHUNK_BYTES, end - at))
             if not chunk:
                 return
             at = read_to = at + len(chunk)

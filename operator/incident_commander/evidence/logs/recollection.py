@@ -1,7 +1,6 @@
-"""What lines are, remembered: most differ from one that was read before only in digits.
+"""Cache parsed log lines.
 
-What a line is, is kept by the line without its digits (and long hexadecimal numbers), and only what is new is taken
-apart.
+Most lines differ from an earlier one only in numbers, so the cache key omits digits and long hexadecimal IDs.
 """
 
 from __future__ import annotations
@@ -19,13 +18,13 @@ from incident_commander.evidence.logs.templates import Miner
 _DROPPED = b"0123456789\r\n"
 _HEX = bytes.maketrans(b"0123456789abcdefABCDEF-", b"0" * 23)
 _RUN = b"0" * 16
-_CALM = (Level.TRACE, Level.DEBUG, Level.INFO)
+_NON_ERROR_LEVELS = (Level.TRACE, Level.DEBUG, Level.INFO)
 _STATUS = re.compile(rb'(?:HTTP/[\d.]+"? |status[\w]*"?[=: ] ?"?|code"?[=: ] ?|"level": ?)([1-6])\d\d?\b')
 _ADDRESS = re.compile(rb"\d{1,3}(?:\.\d{1,3}){3}(?::\d+)?|[:=]\d{2,5}\b|port \d+")
 
 
 class Line:
-    """What a line is, digits aside."""
+    """The parse result shared by lines that differ only in digits."""
 
     __slots__ = ("behind", "counted", "failure", "head", "varies")
 
@@ -34,107 +33,107 @@ class Line:
         self.counted = counted
         self.failure = failure
         self.varies = varies
-        """Digits that do matter: a status, a level, an address."""
+        """Pattern for the significant digits: a status, level or address."""
         self.behind: tuple[bytes, ...] = ()
-        """The texts in front of them, where one digit is all that matters: to find these is faster."""
+        """The prefix of each significant single digit; faster to search for than ``varies``."""
 
     def digits(self, line: bytes) -> bytes:
-        """Those that matter in a line which is like this one."""
-        found, at = b"", 0
+        """Extract the significant digits from a line with the same cache key."""
+        result, at = b"", 0
         for text in self.behind:
             at = line.find(text, at) + len(text)
             if at < len(text):  # HTTP/1.0 and HTTP/1.1 differ in a digit as well
-                found = b""
+                result = b""
                 break
-            found += line[at : at + 1]
-        return found or b" ".join(self.varies.findall(line) if self.varies is not None else ())
+            result += line[at : at + 1]
+        return result or b" ".join(self.varies.findall(line) if self.varies is not None else ())
 
 
 _UNREADABLE = Line(Head(Kind.UNREADABLE), None, None, None)
 
 
 class Recollection:
-    """Tells what lines are, and counts their templates."""
+    """A caching line parser that also tracks template counters."""
 
     def __init__(self, limits: Limits) -> None:
         self._limits = limits
         self._miner = Miner(limits.templates)
-        self._counted: dict[int, Counted] = {}
-        self._memory: dict[bytes | tuple[bytes, bytes], Line] = {}
-        self._memory_bytes = 0
+        self._counters: dict[int, Counted] = {}
+        self._cache: dict[bytes | tuple[bytes, bytes], Line] = {}
+        self._cache_bytes = 0
 
     def counted(self) -> Iterable[Counted]:
-        """All templates so far."""
-        return self._counted.values()
+        """Return the counters of all templates seen so far."""
+        return self._counters.values()
 
     def recall(self, line: bytes) -> Line:
-        """What a line is, its template included."""
+        """Parse a line and assign its template, using the cache if possible."""
         key = line.translate(None, _DROPPED)
-        found = self._memory.get(key)
-        if found is None:
+        parsed = self._cache.get(key)
+        if parsed is None:
             plain = without_ids(line).translate(None, _DROPPED)
-            found = self._memory.get(plain)
-            if found is None:
+            parsed = self._cache.get(plain)
+            if parsed is None:
                 if is_binary(line):
                     return _UNREADABLE
-                found = self._read(line)
-                self._remember(plain, found)
-        if found.varies is not None:
-            digits = found.digits(line)
-            varied = self._memory.get((key, digits))
+                parsed = self._parse(line)
+                self._store(plain, parsed)
+        if parsed.varies is not None:
+            digits = parsed.digits(line)
+            varied = self._cache.get((key, digits))
             if varied is None:
-                varied = self._read(line)
+                varied = self._parse(line)
                 varied.varies = None
-                self._remember((key, digits), varied)
+                self._store((key, digits), varied)
             return varied
-        return found
+        return parsed
 
-    def _read(self, line: bytes) -> Line:
+    def _parse(self, line: bytes) -> Line:
         line = line.rstrip(b"\r\n")
         head = head_of(line)
         varies = _STATUS if _STATUS.search(line) else None
         failure = None
-        if head.message and head.level not in _CALM:
+        if head.message and head.level not in _NON_ERROR_LEVELS:
             for text in (head.message.decode("utf-8", "replace"), *head.trace):
                 if (failure := failure_in(text)) is not None:
                     break
             if failure is not None and varies is None and failure.dependency and _ADDRESS.search(line):
                 varies = _ADDRESS
         counted = self.count(head) if head.kind in (Kind.START, Kind.THROWN, Kind.CALL, Kind.TRACEBACK) else None
-        found = Line(head, counted, failure, varies)
+        parsed = Line(head, counted, failure, varies)
         if varies is _STATUS:
-            found.behind = tuple(line[match.start() : match.start(1)] for match in _STATUS.finditer(line))
-        return found
+            parsed.behind = tuple(line[match.start() : match.start(1)] for match in _STATUS.finditer(line))
+        return parsed
 
     def count(self, head: Head, level: Level | None = None) -> Counted | None:
-        """The template of a record with this head; None when there is no room for a new one."""
+        """Return the counter for a record's template, or None if the template limit is reached."""
         shape = self._miner.shape_of(head.message, head.level if level is None else level)
         if shape is None:
             return None
-        counted = self._counted.get(shape.number)
+        counted = self._counters.get(shape.number)
         if counted is None:
-            counted = self._counted[shape.number] = Counted(shape)
+            counted = self._counters[shape.number] = Counted(shape)
         return counted
 
-    def _remember(self, key: bytes | tuple[bytes, bytes], found: Line) -> None:
+    def _store(self, key: bytes | tuple[bytes, bytes], parsed: Line) -> None:
         size = len(key) if isinstance(key, bytes) else len(key[0]) + len(key[1])
-        self._memory_bytes += size + 200
-        if len(self._memory) >= self._limits.remembered or self._memory_bytes > self._limits.remembered_bytes:
-            self._memory.clear()
-            self._memory_bytes = size + 200
-        self._memory[key] = found
+        self._cache_bytes += size + 200
+        if len(self._cache) >= self._limits.remembered or self._cache_bytes > self._limits.remembered_bytes:
+            self._cache.clear()
+            self._cache_bytes = size + 200
+        self._cache[key] = parsed
 
 
 def without_ids(line: bytes) -> bytes:
-    """The line without runs of 16 and more hexadecimal digits and hyphens."""
+    """Remove runs of 16 or more hexadecimal digits and hyphens from a line."""
     masked = line.translate(_HEX)
     at = masked.find(_RUN)
     if at < 0:
         return line
-    kept, end = [], 0
+    parts, end = [], 0
     while at >= 0:
-        kept.append(line[end:at])
+        parts.append(line[end:at])
         end = len(line) - len(masked[at:].lstrip(b"0"))
         at = masked.find(_RUN, end)
-    kept.append(line[end:])
-    return b"".join(kept)
+    parts.append(line[end:])
+    return b"".join(parts)

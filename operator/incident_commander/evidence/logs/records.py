@@ -1,4 +1,4 @@
-"""From lines to records: which lines belong together, and what each record is counted as."""
+"""Group log lines into multi-line records and count them by template."""
 
 from __future__ import annotations
 
@@ -22,25 +22,25 @@ _CAUSED = re.compile(r"(?:Caused by: |---> )(.+)")
 
 
 class _State:
-    """Where in a stack trace the reading is."""
+    """States of the stack trace parser."""
 
     __slots__ = ()
     NONE, PYTHON, HELD, PANIC, CATEGORY = range(5)
 
 
 class Records:
-    """Takes lines in order. ``add`` answers False when no more may be read."""
+    """An incremental parser that groups consecutive log lines into records."""
 
     def __init__(self, limits: Limits) -> None:
         self._limits = limits
-        self._recollection = Recollection(limits)
+        self._line_cache = Recollection(limits)
         self._failures = Failures(limits.failures)
         self._number = 0
         self._bytes = 0
         self._numbered = True
         self._state = _State.NONE
         self._held: list[bytes] = []
-        self._again = False
+        self._chained = False
         """After "During handling of the above exception": the next traceback belongs to the same record."""
         self._after_file = False
         """After a frame of a Python traceback: its source follows, where that is known."""
@@ -50,46 +50,46 @@ class Records:
         self._record = 0
         """Number of the current record's first line."""
         self.opened = 0
-        """The same, or that of the traceback before it that belongs to it."""
+        """Number of the current record's first line, including any traceback that precedes it."""
         self._held_from = 0
         self.level = Level.UNKNOWN
-        """Of the current record."""
+        """Level of the current record."""
         self.kind = Kind.BLANK
-        """Of the line that was added last."""
+        """Kind of the most recently added line."""
 
     def skip(self, skipped: Skipped) -> None:
-        """Something is missing here."""
+        """Handle unread input. Skipping whole lines closes the record and invalidates line numbers."""
         if not skipped.within_line:
             self._numbered = False
             self._state = _State.NONE
             self._end()
 
     def add(self, line: bytes) -> bool:
-        """One line."""
+        """Parse the next line. Return False once the total byte limit is reached."""
         if self._bytes >= self._limits.total_bytes:
             return False
         self._number += 1
         self._bytes += len(line)
         line = line[: self._limits.line_bytes]
-        found = self._recollection.recall(line)
-        kind = self.kind = found.head.kind
+        parsed = self._line_cache.recall(line)
+        kind = self.kind = parsed.head.kind
         if self._state is not _State.NONE:
-            kind = self._kind_within(found, line)
+            kind = self._classify_in_trace(parsed, line)
         if kind == Kind.START:
-            self._begin(found, line)
+            self._begin(parsed, line)
         else:
-            self._continue(found, kind, line)
+            self._continue(parsed, kind, line)
         return True
 
-    def _seen(self, line: bytes) -> Seen:
+    def _raw_line(self, line: bytes) -> Seen:
         return Seen(self._number, self._numbered, line)
 
     def _end(self) -> None:
-        """No record is open."""
+        """Close the current record."""
         self._current, self.is_first = None, False
 
-    def _begin(self, found: Line, line: bytes) -> None:
-        head, counted = found.head, found.counted
+    def _begin(self, parsed: Line, line: bytes) -> None:
+        head, counted = parsed.head, parsed.counted
         level = head.level
         self._record = self.opened = self._number
         self.level = level
@@ -97,42 +97,42 @@ class Records:
         if counted is not None:
             counted.count += 1
             if counted.count == 1:
-                counted.first = self._seen(line)
+                counted.first = self._raw_line(line)
             counted.last_number, counted.last_line, counted.last_numbered = self._number, line, self._numbered
             if head.trace and not counted.trace:
                 counted.trace_of = self._number
                 counted.trace = list(head.trace)
                 counted.cause = next((m[1] for t in reversed(head.trace) if (m := _CAUSED.match(t))), "")
-        if found.failure is not None:
-            self._failures.add(found.failure, self._record, self._seen(line))
+        if parsed.failure is not None:
+            self._failures.add(parsed.failure, self._record, self._raw_line(line))
         self._state = _State.PANIC if head.panics else _State.NONE
 
-    def _kind_within(self, found: Line, line: bytes) -> Kind:
-        """The line's kind, given that a stack trace is being read."""
-        kind = found.head.kind
-        if self._state in (_State.PYTHON, _State.HELD) and self._is_frame(kind, found.head.message):
+    def _classify_in_trace(self, parsed: Line, line: bytes) -> Kind:
+        """Classify a line inside a stack trace and advance the parser state."""
+        kind = parsed.head.kind
+        if self._state in (_State.PYTHON, _State.HELD) and self._is_frame(kind, parsed.head.message):
             return Kind.INDENTED
         if self._state == _State.CATEGORY:
             self._state = _State.NONE
             if kind == Kind.INDENTED:
-                head = found.head._replace(level=self.level)
-                self._begin(Line(head, self._recollection.count(head), found.failure, None), line)
+                head = parsed.head._replace(level=self.level)
+                self._begin(Line(head, self._line_cache.count(head), parsed.failure, None), line)
                 return Kind.BLANK
         elif self._state == _State.PYTHON and kind in (Kind.START, Kind.THROWN, Kind.CALL):
             self._state = _State.NONE
-            self._cause(found.head.message)
+            self._set_cause(parsed.head.message)
             return Kind.CONTINUED
         elif self._state == _State.HELD and kind in (Kind.START, Kind.THROWN, Kind.CALL):
             self._state = _State.NONE
-            head = found.head._replace(level=max(found.head.level, Level.ERROR))
-            failure = found.failure or failure_in(head.message.decode("utf-8", "replace"))
-            self._begin(Line(head, self._recollection.count(head), failure, None), line)
+            head = parsed.head._replace(level=max(parsed.head.level, Level.ERROR))
+            failure = parsed.failure or failure_in(head.message.decode("utf-8", "replace"))
+            self._begin(Line(head, self._line_cache.count(head), failure, None), line)
             self.opened = self._held_from
             self._keep_trace(self._held)
             self._held = []
             return Kind.BLANK
         elif self._state == _State.PANIC:
-            if kind == Kind.START and not levels.level_of(found.head.message) and not time_in(line[:40]):
+            if kind == Kind.START and not levels.level_of(parsed.head.message) and not time_in(line[:40]):
                 return Kind.CONTINUED
             if kind == Kind.CALL:
                 return Kind.CONTINUED
@@ -141,24 +141,24 @@ class Records:
         return kind
 
     def _is_frame(self, kind: Kind, message: bytes) -> bool:
-        """Whether a line of a Python traceback is a frame, though its indentation was lost on the way."""
+        """Return True if the line is part of a Python traceback frame that has lost its indentation."""
         after_file, self._after_file = self._after_file, message.startswith(b'File "')
         return kind in (Kind.START, Kind.CALL) and (self._after_file or after_file or not message.strip(b"^~ "))
 
-    def _continue(self, found: Line, kind: Kind, line: bytes) -> None:
+    def _continue(self, parsed: Line, kind: Kind, line: bytes) -> None:
         if kind in (Kind.BLANK, Kind.UNREADABLE):
             return
-        near = self._current is not None and self.level >= Level.WARN and self._number == self._record + 1
+        follows_error = self._current is not None and self.level >= Level.WARN and self._number == self._record + 1
         if kind == Kind.CATEGORY:
             self._end()
-            self.level, self._state = found.head.level, _State.CATEGORY
+            self.level, self._state = parsed.head.level, _State.CATEGORY
             return
-        if kind == Kind.CALL or (kind == Kind.THROWN and (found.head.panics or not near)):
-            self._begin(found, line)
+        if kind == Kind.CALL or (kind == Kind.THROWN and (parsed.head.panics or not follows_error)):
+            self._begin(parsed, line)
             return
         if kind == Kind.TRACEBACK:
-            if near or self._again:
-                self._again = False
+            if follows_error or self._chained:
+                self._chained = False
                 self._state = _State.PYTHON
             else:
                 self._end()
@@ -171,17 +171,17 @@ class Records:
         if self._current is None:
             if kind in (Kind.INDENTED, Kind.CONTINUED) and self._number != self._record + 1:
                 return
-            self._begin(Line(found.head, self._recollection.count(found.head), found.failure, None), line)
+            self._begin(Line(parsed.head, self._line_cache.count(parsed.head), parsed.failure, None), line)
             return
-        self._attach(found, kind, line)
+        self._attach(parsed, kind, line)
 
-    def _attach(self, found: Line, kind: Kind, line: bytes) -> None:
-        if kind == Kind.THROWN or found.head.message.startswith((b"Caused by: ", b"---> ")):
-            self._cause(found.head.message)
+    def _attach(self, parsed: Line, kind: Kind, line: bytes) -> None:
+        if kind == Kind.THROWN or parsed.head.message.startswith((b"Caused by: ", b"---> ")):
+            self._set_cause(parsed.head.message)
         self._keep_trace([line])
-        self._again = found.head.message.startswith((b"During handling of", b"The above exception"))
-        if found.failure is not None and (self.level >= Level.WARN or self.level == Level.UNKNOWN):
-            self._failures.add(found.failure, self._record, self._seen(line))
+        self._chained = parsed.head.message.startswith((b"During handling of", b"The above exception"))
+        if parsed.failure is not None and (self.level >= Level.WARN or self.level == Level.UNKNOWN):
+            self._failures.add(parsed.failure, self._record, self._raw_line(line))
 
     def _keep_trace(self, lines: list[bytes]) -> None:
         counted = self._current
@@ -189,25 +189,25 @@ class Records:
             return
         if counted.trace_of == 0:
             counted.trace_of = self._record
-        room = self._limits.trace_lines - len(counted.trace)
-        if counted.trace_of == self._record and room > 0:
-            counted.trace += [clean_line(line.decode("utf-8", "replace")) for line in lines[:room]]
+        remaining = self._limits.trace_lines - len(counted.trace)
+        if counted.trace_of == self._record and remaining > 0:
+            counted.trace += [clean_line(line.decode("utf-8", "replace")) for line in lines[:remaining]]
 
-    def _cause(self, message: bytes) -> None:
+    def _set_cause(self, message: bytes) -> None:
         counted = self._current
         if counted is not None and counted.trace_of in (0, self._record):
             text = clean_line(message.decode("utf-8", "replace"))
-            found = _CAUSED.match(text)
-            counted.cause = found[1] if found else text
+            match = _CAUSED.match(text)
+            counted.cause = match[1] if match else text
 
     def summary(self) -> LogSummary:
-        """What was read so far."""
+        """Summarise the lines added so far."""
         if self._state == _State.HELD and self._held:
             self._state = _State.NONE
             head = Head(Kind.START, Level.ERROR, self._held[0].strip())
-            self._begin(Line(head, self._recollection.count(head), None, None), self._held[0])
+            self._begin(Line(head, self._line_cache.count(head), None, None), self._held[0])
             self._keep_trace(self._held[1:])
-        counted = [c for c in self._recollection.counted() if c.count and c.first is not None]
+        counted = [c for c in self._line_cache.counted() if c.count and c.first is not None]
         templates = {c.shape.number: c.template() for c in counted}
         errors = [c for c in counted if c.shape.level >= Level.ERROR]
         first = min(errors, key=lambda c: c.first.number if c.first else 0, default=None)
@@ -221,10 +221,10 @@ class Records:
 def summarise(
     lines: Iterable[bytes | str | Skipped], *, baseline: LogSummary | None = None, limits: Limits | None = None
 ) -> LogSummary:
-    """Read the lines once, and tell what is in them.
+    """Summarise a log in a single pass. Malformed content never raises.
 
-    ``lines``: with or without their ends; ``Skipped`` stands for what was left out (``reading.sampled``).
-    ``baseline``: the summary of a log in which the trouble is not. Never raises on what the lines hold.
+    ``lines`` may include terminators and ``Skipped`` markers. ``baseline`` is the summary of a healthy log, used to
+    identify new templates.
     """
     records = Records(limits or Limits())
     for line in lines:
@@ -232,21 +232,21 @@ def summarise(
             records.skip(line)
         elif not records.add(line if isinstance(line, bytes) else line.encode("utf-8", "replace")):
             break
-    found = records.summary()
+    summary = records.summary()
     if baseline is None:
-        return found
-    return replace(found, new=_missing_in(baseline.templates, found.templates), compared=True)
+        return summary
+    return replace(summary, new=_missing_in(baseline.templates, summary.templates), compared=True)
 
 
-def _missing_in(usual: Sequence[Template], templates: Sequence[Template]) -> tuple[Template, ...]:
-    """Those that no usual one is like. Levels count: the same words as an error are another template."""
+def _missing_in(baseline: Sequence[Template], templates: Sequence[Template]) -> tuple[Template, ...]:
+    """Return the templates that have no similar template at the same level in the baseline."""
     shapes: dict[tuple[Level, int], list[list[bytes]]] = {}
-    for template in usual:
+    for template in baseline:
         tokens = template.text.encode().split()
         shapes.setdefault((template.level, len(tokens)), []).append(tokens)
-    found = []
+    new = []
     for template in templates:
         tokens = template.text.encode().split()
         if not any(alike(tokens, known) for known in shapes.get((template.level, len(tokens)), ())):
-            found.append(template)
-    return tuple(found)
+            new.append(template)
+    return tuple(new)

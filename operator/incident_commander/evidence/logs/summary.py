@@ -1,4 +1,4 @@
-"""What is told of a log: templates and counts, the first error, and failures of dependencies."""
+"""Log summary types: templates with counts, the first error and dependency failures."""
 
 from __future__ import annotations
 
@@ -10,25 +10,25 @@ from incident_commander.evidence.logs.levels import Level
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """Bounds that hold whatever the log is. Bytes are of the log's text."""
+    """Resource limits for log parsing. Byte limits refer to the log text."""
 
     templates: int = 1000
-    """Of warnings and errors there is room for a quarter more, so that chatter does not crowd them out."""
+    """Warnings and errors may exceed this by 25 %, so that verbose output cannot crowd them out."""
     failures: int = 200
     remembered: int = 20_000
-    """Different lines (digits aside) whose reading is remembered; beyond, all are read anew."""
+    """Maximum entries in the parsed line cache, which is cleared when full."""
     remembered_bytes: int = 24 * 1024 * 1024
     line_bytes: int = 64 * 1024
     total_bytes: int = 1024 * 1024 * 1024
-    """After so many the rest is not read."""
+    """Parsing stops after this many bytes."""
     trace_lines: int = 30
 
 
 @dataclass(frozen=True, slots=True)
 class Occurrence:
-    """A line that can be looked up. ``line`` counts from 1; None after a gap, where numbers are not known.
+    """A log line and its position. ``line`` is 1-based, or None after a skipped section.
 
-    ``place`` counts the lines that were read, whether their numbers are known or not.
+    ``place`` is the position among the lines that were read, and is always known.
     """
 
     line: int | None
@@ -51,7 +51,7 @@ class Template:
 
 @dataclass(frozen=True, slots=True)
 class FailureCount:
-    """How many records tell of one failure, and the first and last line that do."""
+    """The number of records that report a failure, with the first and last occurrence."""
 
     failure: Failure
     count: int
@@ -69,5 +69,5 @@ class LogSummary:
     first_error: Template | None
     """The template of the first record at ERROR or above, in the order of the log."""
     new: tuple[Template, ...] = ()
-    """Templates that the baseline has none like; empty without a baseline."""
+    """Templates with no counterpart in the baseline; empty without a baseline."""
     compared: bool = False

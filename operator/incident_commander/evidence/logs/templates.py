@@ -13,14 +13,14 @@ from incident_commander.evidence.logs.levels import Level
 WILDCARD = b"<*>"
 _DIGITS = b"0123456789"
 _CLASSES = frozenset((b"1xx", b"2xx", b"3xx", b"4xx", b"5xx"))
-"""Of HTTP statuses: what was served and what was not are different templates."""
-_TOKENS = 48
-_SIMILAR = 0.5
+"""HTTP status classes stay unmasked, so that successful and failed requests get different templates."""
+_MAX_TOKENS = 48
+_MIN_SIMILARITY = 0.5
 """More than this share of the words must be equal; Drain's 0.4 merges "connection refused" with "connection reset"."""
-_LEAF = 64
-"""Templates of a leaf; beyond, the most similar one takes a message, whatever its similarity."""
-_FIRST_WORDS = 200
-_LONGEST_TOKEN = 120
+_MAX_LEAF_SIZE = 64
+"""Maximum templates per leaf. In a full leaf, a message joins the most similar template."""
+_MAX_FIRST_WORDS = 200
+_MAX_TOKEN_BYTES = 120
 
 
 class Shape:
@@ -35,29 +35,29 @@ class Shape:
 
     @property
     def text(self) -> str:
-        """For people."""
+        """The template as display text."""
         return b" ".join(self.tokens).decode("utf-8", "replace")
 
 
 class Miner:
-    """Learns at most ``most`` templates, and a quarter more of warnings and errors; beyond, messages have none."""
+    """A template miner limited to ``most`` templates, plus 25 % reserved for warnings and errors."""
 
     def __init__(self, most: int) -> None:
-        self._most = most
+        self._max_templates = most
         self._reserved = most // 4
         self._leaves: dict[tuple[Level, int, bytes], list[Shape]] = {}
         self._first_words: dict[tuple[Level, int], int] = {}
         self.shapes: list[Shape] = []
 
     def shape_of(self, message: bytes, level: Level) -> Shape | None:
-        """The template of a message; None when there is no room for a new one."""
+        """Return the message's template, or None if it needs a new one and the limit is reached."""
         tokens = tokens_of(message)
         leaf = self._leaf(tokens, level)
         best, score = _most_similar(leaf, tokens)
-        if best is not None and (score > _SIMILAR or len(leaf) >= _LEAF):
+        if best is not None and (score > _MIN_SIMILARITY or len(leaf) >= _MAX_LEAF_SIZE):
             best.tokens = [a if a == b else WILDCARD for a, b in zip(best.tokens, tokens, strict=True)]
             return best
-        if len(self.shapes) >= self._most + (self._reserved if level >= Level.WARN else 0):
+        if len(self.shapes) >= self._max_templates + (self._reserved if level >= Level.WARN else 0):
             return None
         shape = Shape(tokens, level, len(self.shapes))
         self.shapes.append(shape)
@@ -67,38 +67,38 @@ class Miner:
     def _leaf(self, tokens: Sequence[bytes], level: Level) -> list[Shape]:
         first = tokens[0] if tokens else b""
         key = (level, len(tokens), first)
-        found = self._leaves.get(key)
-        if found is None:
+        leaf = self._leaves.get(key)
+        if leaf is None:
             words = self._first_words.get((level, len(tokens)), 0)
-            if words >= _FIRST_WORDS:
+            if words >= _MAX_FIRST_WORDS:
                 return self._leaves.setdefault((level, len(tokens), WILDCARD), [])
             self._first_words[level, len(tokens)] = words + 1
-            found = self._leaves[key] = []
-        return found
+            leaf = self._leaves[key] = []
+        return leaf
 
 
 def tokens_of(message: bytes) -> list[bytes]:
-    """The words, those with digits masked; the name before ``=`` or ``:`` stays."""
-    found = list(map(_mask, message.split(None, _TOKENS)))
-    if len(found) > _TOKENS:
-        found[_TOKENS] = WILDCARD
-    return found
+    """Split a message into tokens and mask those with digits, preserving the key of ``key=value``."""
+    tokens = list(map(_mask, message.split(None, _MAX_TOKENS)))
+    if len(tokens) > _MAX_TOKENS:
+        tokens[_MAX_TOKENS] = WILDCARD
+    return tokens
 
 
 def alike(one: Sequence[bytes], other: Sequence[bytes]) -> bool:
-    """Whether two templates may stand for the same messages."""
+    """Return True if two templates can match the same message."""
     return len(one) == len(other) and all(a in (b, WILDCARD) or b == WILDCARD for a, b in zip(one, other, strict=True))
 
 
 class _Masks(dict[bytes, bytes]):
-    """What stands in a template for a word: most words of a log were asked about before."""
+    """A cache from a token to its masked form."""
 
-    _MOST = 50_000
+    _MAX_ENTRIES = 50_000
 
     def __missing__(self, token: bytes) -> bytes:
-        if len(token) > _LONGEST_TOKEN or token != token.translate(None, _DIGITS):
-            return _masked(token)
-        if len(self) >= self._MOST:
+        if len(token) > _MAX_TOKEN_BYTES or token != token.translate(None, _DIGITS):
+            return _mask_token(token)
+        if len(self) >= self._MAX_ENTRIES:
             self.clear()
         self[token] = token
         return token
@@ -107,7 +107,7 @@ class _Masks(dict[bytes, bytes]):
 _mask = _Masks().__getitem__
 
 
-def _masked(token: bytes) -> bytes:
+def _mask_token(token: bytes) -> bytes:
     if token in _CLASSES:
         return token
     name, equals, _ = token.partition(b"=")
@@ -117,11 +117,11 @@ def _masked(token: bytes) -> bytes:
 
 
 def _most_similar(leaf: Sequence[Shape], tokens: Sequence[bytes]) -> tuple[Shape | None, float]:
-    best, most = None, -1
+    best, best_score = None, -1
     for shape in leaf:
         same = sum(map(eq, shape.tokens, tokens))
-        if same > most:
-            best, most = shape, same
+        if same > best_score:
+            best, best_score = shape, same
             if same == len(tokens):
                 break
-    return best, most / len(tokens) if tokens else 1.0
+    return best, best_score / len(tokens) if tokens else 1.0

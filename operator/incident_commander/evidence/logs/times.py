@@ -1,4 +1,4 @@
-"""Timestamps at the start of log lines, as the usual libraries write them."""
+"""Parse timestamps in common log formats."""
 
 from __future__ import annotations
 
@@ -6,8 +6,8 @@ import re
 from datetime import UTC, datetime, timedelta, timezone
 
 _MONTHS = {
-    name: place
-    for place, name in enumerate(
+    name: number
+    for number, name in enumerate(
         ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"], start=1
     )
 }
@@ -21,54 +21,54 @@ _FORMS = tuple(
     )
 )
 _CTIME = re.compile(rf"(?P<B>[A-Z][a-z]{{2}}) {{1,2}}(?P<D>\d{{1,2}}) {_CLOCK}{_ZONE} (?P<Y>20\d{{2}})\b")
-"""Of C's asctime, of date, and of Apache's error log."""
+"""The format of C's asctime, date(1) and Apache's error log."""
 _EPOCH = re.compile(r'"?(?:ts|time|timestamp|@timestamp|t)"?[=:]\s?"?(?P<e>\d{10}(?:\d{3}|\d{6}|\d{9})?(?:\.\d+)?)\b')
-_SEARCHED = 600
+_MAX_SEARCH_BYTES = 600
 
 
 def time_in(line: bytes) -> datetime | None:
-    """The first timestamp near the start of a line, or None where there is none that tells the year.
+    """Return the first timestamp near the start of a line, or None if none includes a year.
 
-    A timestamp without a zone is taken as UTC: that is what containers are set to.
+    A timestamp without a time zone is taken as UTC, the default in containers.
     """
-    found = _stamp(line)
-    if found is None:
+    match = _find_timestamp(line)
+    if match is None:
         return None
-    return of_epoch(float(found["e"])) if found.re is _EPOCH else _read(found)
+    return of_epoch(float(match["e"])) if match.re is _EPOCH else _parse_timestamp(match)
 
 
 def names_zone(line: bytes) -> bool:
-    """Whether the timestamp that ``time_in`` reads says by which clock it is: a zone, or seconds since 1970."""
-    found = _stamp(line)
-    return found is not None and (found.re is _EPOCH or bool(found["z"]))
+    """Return True if the line's timestamp has an explicit time zone or is a Unix time."""
+    match = _find_timestamp(line)
+    return match is not None and (match.re is _EPOCH or bool(match["z"]))
 
 
-def _stamp(line: bytes) -> re.Match[str] | None:
-    text = line[:_SEARCHED].decode("ascii", "replace")
-    found = [match for form in _FORMS if (match := form.search(text)) is not None]
-    return min(found, key=lambda match: match.start()) if found else _EPOCH.search(text) or _CTIME.search(text)
+def _find_timestamp(line: bytes) -> re.Match[str] | None:
+    text = line[:_MAX_SEARCH_BYTES].decode("ascii", "replace")
+    matches = [match for form in _FORMS if (match := form.search(text)) is not None]
+    return min(matches, key=lambda match: match.start()) if matches else _EPOCH.search(text) or _CTIME.search(text)
 
 
 def of_epoch(number: float) -> datetime | None:
-    """Seconds, milliseconds, microseconds or nanoseconds since 1970, told apart by size."""
+    """Convert a Unix time, inferring its unit (s, ms, µs or ns) from its magnitude."""
     for unit in (1.0, 1e3, 1e6, 1e9):
         if 1e8 <= number / unit < 1e10:
             return datetime.fromtimestamp(number / unit, UTC)
     return None
 
 
-def _read(match: re.Match[str]) -> datetime | None:
+def _parse_timestamp(match: re.Match[str]) -> datetime | None:
     part = match.groupdict()
     month = int(part["M"]) if part.get("M") else _MONTHS.get(part["B"], 0)
     micro = int((part["f"] or "0")[:6].ljust(6, "0"))
     clock = (int(part["h"]), int(part["m"]), int(part["s"]), micro)
     try:
-        return datetime(int(part["Y"]), month, int(part["D"]), *clock, tzinfo=_zone(part["z"])).astimezone(UTC)
+        return datetime(int(part["Y"]), month, int(part["D"]), *clock, tzinfo=_parse_zone(part["z"])).astimezone(UTC)
     except (ValueError, OverflowError):
         return None
 
 
-def _zone(text: str | None) -> timezone:
+def _parse_zone(text: str | None) -> timezone:
     if not text or text[0] not in "+-":
         return UTC
     digits = text[1:].replace(":", "")

@@ -1,6 +1,6 @@
-"""What a log says, read once from end to end: lines that differ in digits alone are one remark, however often made.
+"""Index a log by grouping lines that differ only in numbers.
 
-Analysers search remarks instead of lines, so the work depends on how much there is to tell, not on how long a log is.
+Analysers search the groups, so their cost depends on the number of distinct messages rather than the log's length.
 """
 
 from __future__ import annotations
@@ -17,35 +17,35 @@ from incident_commander.evidence.logs.sieve import Sieve
 from incident_commander.evidence.logs.times import names_zone, time_in
 
 LATELY, NOW = 0.5, 0.9
-"""How late a line must stand in its log (``recency``) for what it tells of to go on: mostly, or without any doubt.
+"""Minimum ``recency`` at which a logged problem is probably, or certainly, ongoing.
 
-In a log of half an hour or more these are its last 15 and its last 3 minutes.
+In a log that spans 30 minutes or more, these are the last 15 and the last 3 minutes.
 """
 
 _WINDOW = timedelta(minutes=30)
-"""What was said longer before the end of its log is over, when the log goes on without it."""
+"""A message last logged this long before the end of its log is treated as resolved."""
 
 OVER = 0.05
-"""Recency of what is over, but for what a program says with its last words."""
+"""Recency below which a message is treated as resolved, unless it is among a process's final lines."""
 
 STALE = timedelta(days=1)
-"""What a pod that is well said that long ago is over, though it said nothing since: longer than any clock's zone."""
+"""Age at which a healthy pod's message is resolved even if nothing follows. Exceeds any time zone offset."""
 
 PASSED = timedelta(minutes=5)
-"""What a pod said that long ago is over, when it is known to have done its work without errors since."""
+"""Age at which a message is resolved if the pod is known to have worked without errors since."""
 
 _DIGITS = b"0123456789"
 _IDS = re.compile(rb"[0-9a-fA-F-]{16,}")
 _STATUS = re.compile(rb"(?<![\w.])[1-5]\d\d(?![\w.])")
-_OF_REQUESTS = (b"HTTP", b"http", b"status", b"code", b"GET ", b"POST ", b"PUT ", b"PATCH ", b"DELETE ")
-"""In such lines a number of three digits may tell what went well from what did not."""
-_TIMED = 40
-"""Lines of one record, at most: a stack trace has the time of the line above it."""
-_LATEST, _EARLIEST = 1500, 200
-"""Of a log that says ever new things: how many of its remarks are searched, those made last and those made first."""
+_HTTP_MARKERS = (b"HTTP", b"http", b"status", b"code", b"GET ", b"POST ", b"PUT ", b"PATCH ", b"DELETE ")
+"""Markers of lines in which a three-digit number may be an HTTP status."""
+_MAX_RECORD_LINES = 40
+"""Lines searched backwards for a timestamp, since a stack trace inherits that of its first line."""
+_MAX_LATEST_GROUPS, _MAX_EARLIEST_GROUPS = 1500, 200
+"""Limits on the latest and earliest line groups searched in a log with many distinct messages."""
 _HOUR = timedelta(hours=1)
-_SHORTEST = timedelta(seconds=10)
-"""In a shorter log times tell no more than the order of the lines."""
+_MIN_SPAN = timedelta(seconds=10)
+"""In a log that spans less time, timestamps add nothing to the line order."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,27 +53,27 @@ class Remark:
     """Lines of one log that are the same but for digits and long hexadecimal numbers."""
 
     places: Sequence[int]
-    """Where they stand in the log, in order."""
+    """Indexes of the lines in the log, ascending."""
     line: str
-    """The last one."""
+    """The most recent line."""
     low: str
-    """The same in lower case."""
+    """The most recent line, lowercased."""
 
     @property
     def count(self) -> int:
-        """How often it is said."""
+        """The number of occurrences."""
         return len(self.places)
 
     @property
     def last(self) -> int:
-        """Where the last one stands."""
+        """The index of the most recent line."""
         return self.places[-1]
 
 
 class Listened:
-    """One log. ``since``: what was said before is over, whatever came after.
+    """A searchable index of one log. Messages before ``since`` are treated as resolved.
 
-    ``passed`` is the same, nearer than clocks of different zones are: it counts for times that name their zone.
+    ``passed`` is a more recent cutoff that applies only to timestamps with an explicit time zone.
     """
 
     def __init__(self, log: Log, since: datetime | None = None, passed: datetime | None = None) -> None:
@@ -84,132 +84,134 @@ class Listened:
 
     @cached_property
     def remarks(self) -> tuple[Remark, ...]:
-        """In the order in which each was made for the last time."""
+        """The line groups, ordered by last occurrence."""
         by_shape: dict[tuple[bytes, ...], list[int]] = {}
         known: dict[bytes, bytes] = {}
-        for place, line in enumerate(self.log.lines):
+        for index, line in enumerate(self.log.lines):
             raw = line.encode("utf-8", "replace")
             key = raw.translate(None, _DIGITS)
             shape = known.get(key)
             if shape is None:
                 shape = known[key] = _IDS.sub(b"", raw).translate(None, _DIGITS)
-            statuses = _STATUS.findall(raw) if any(word in raw for word in _OF_REQUESTS) else ()
-            by_shape.setdefault((shape, *statuses), []).append(place)
+            statuses = _STATUS.findall(raw) if any(word in raw for word in _HTTP_MARKERS) else ()
+            by_shape.setdefault((shape, *statuses), []).append(index)
         lines = self.log.lines
         chosen = list(by_shape.values())
-        if len(chosen) > _LATEST + _EARLIEST:
-            first, rest = chosen[:_EARLIEST], chosen[_EARLIEST:]
-            chosen = first + sorted(rest, key=lambda places: places[-1])[-_LATEST:]
-        ordered = sorted(chosen, key=lambda places: places[-1])
+        if len(chosen) > _MAX_LATEST_GROUPS + _MAX_EARLIEST_GROUPS:
+            first, rest = chosen[:_MAX_EARLIEST_GROUPS], chosen[_MAX_EARLIEST_GROUPS:]
+            chosen = first + sorted(rest, key=lambda indexes: indexes[-1])[-_MAX_LATEST_GROUPS:]
+        ordered = sorted(chosen, key=lambda indexes: indexes[-1])
         return tuple(Remark(p, lines[p[-1]], lines[p[-1]][:SEARCHED].lower()) for p in ordered)
 
     @property
     def searched(self) -> int:
-        """Lines of the log that are searched: all, but of one that says ever new things."""
+        """The number of lines covered by searches: all, unless the log has too many distinct messages."""
         return sum(remark.count for remark in self.remarks)
 
     @cached_property
     def everything(self) -> Sieve:
-        """All remarks in lower case."""
+        """A substring index over the lowercased line groups."""
         return Sieve("\n".join(remark.low for remark in self.remarks))
 
     def holding(self, pieces: Sequence[str]) -> Iterator[Remark]:
-        """The remarks with one of the pieces (lower case) in them."""
+        """Iterate over the line groups that contain any of the lowercase substrings."""
         pieces = tuple(pieces)
-        said = [pieces[place] for place in self.everything.holds(pieces)]  # most are nowhere in a log
-        return (remark for remark in self.remarks if any(piece in remark.low for piece in said)) if said else iter(())
+        present = [pieces[index] for index in self.everything.holds(pieces)]  # most are nowhere in a log
+        return (
+            (group for group in self.remarks if any(piece in group.low for piece in present)) if present else iter(())
+        )
 
     def heard(self, phrases: Phrases) -> list[Remark]:
-        """The remarks that match."""
-        told = self.possible(phrases)
-        return [remark for remark in self.holding(told.texts) if told.match(remark.line)]
+        """Return the line groups that match any of the patterns."""
+        candidates = self.possible(phrases)
+        return [group for group in self.holding(candidates.texts) if candidates.match(group.line)]
 
     def possible(self, phrases: Phrases) -> Phrases:
-        """Those of the phrases whose words stand in the log."""
+        """Return the patterns whose required literals occur in the log."""
         texts = phrases.texts
-        return phrases.with_texts({texts[place] for place in self.everything.holds(texts)})
+        return phrases.with_texts({texts[index] for index in self.everything.holds(texts)})
 
     def recency(self, place: int) -> float:
-        """How late a line is, from 0 (over) to 1 (the last thing that is said).
+        """Score how recent the line at index ``place`` is, from 0 (resolved) to 1 (latest).
 
-        By the times in the log: its share of the last half-hour, or of the whole of a shorter log. Where there are
-        none, its share of the lines. What a container said in its few seconds, it said at last.
+        The score is the line's position in the last 30 minutes, or in the whole span of a shorter log. Without
+        timestamps, line order is used. All lines of a previous container that ran for only seconds score 1.
         """
-        ends, span = self._ends, self._span
-        at = self.told_at(place) if ends is not None else None
-        if at is not None and self._over(at, place):
+        end_time, span = self._end_time, self._span
+        at = self.told_at(place) if end_time is not None else None
+        if at is not None and self._is_before_cutoff(at, place):
             return 0.0
-        if at is None or ends is None or span < _SHORTEST:
-            at_once = self.log.previous and at is not None
-            return 1.0 if at_once or place >= self._last_record else (place + 1) / len(self.log.lines)
-        return min(1.0, max(0.0, 1 - (ends - at) / min(span, _WINDOW)))
+        if at is None or end_time is None or span < _MIN_SPAN:
+            short_lived = self.log.previous and at is not None
+            return 1.0 if short_lived or place >= self._last_record else (place + 1) / len(self.log.lines)
+        return min(1.0, max(0.0, 1 - (end_time - at) / min(span, _WINDOW)))
 
     def goes_on(self, place: int) -> timedelta:
-        """For how long the log goes on after a line; not at all, where it has no times."""
+        """Return the time from the line at index ``place`` to the end of the log; zero without timestamps."""
         at = self.told_at(place)
-        return self._ends - at if self._ends is not None and at is not None else timedelta(0)
+        return self._end_time - at if self._end_time is not None and at is not None else timedelta(0)
 
     def pace(self, places: Sequence[int]) -> tuple[float, float]:
-        """How often something is said each hour: before the last half-hour of the log, and in it.
+        """Return the hourly rate of the given lines before and during the log's last 30 minutes.
 
-        Zero before, where the log does not go back long enough to tell.
+        The earlier rate is zero if the log is too short to measure it.
         """
         before = self._span - _WINDOW
-        if self._ends is None or before < _WINDOW / 2:
-            return 0.0, len(places) * _HOUR / max(min(self._span, _WINDOW), _SHORTEST)
-        lately = sum(1 for place in places if (at := self.told_at(place)) is not None and self._ends - at < _WINDOW)
-        return (len(places) - lately) * _HOUR / before, lately * _HOUR / _WINDOW
+        if self._end_time is None or before < _WINDOW / 2:
+            return 0.0, len(places) * _HOUR / max(min(self._span, _WINDOW), _MIN_SPAN)
+        recent = sum(1 for index in places if (at := self.told_at(index)) is not None and self._end_time - at < _WINDOW)
+        return (len(places) - recent) * _HOUR / before, recent * _HOUR / _WINDOW
 
     def heading(self, place: int) -> str:
-        """The first line of the record that a line goes on with, as an exception does; empty when it begins one."""
-        first = next((n for n in self._above(place) if self._written_at(n) is not None), place)
+        """Return the first line of the record that a continuation line belongs to; empty if it starts a record."""
+        first = next((n for n in self._preceding_indexes(place) if self._written_at(n) is not None), place)
         return self.log.lines[first] if first != place else ""
 
-    def _over(self, at: datetime, place: int) -> bool:
+    def _is_before_cutoff(self, at: datetime, index: int) -> bool:
         if self._since is not None and at < self._since:
             return True
         if self._passed is None or at >= self._passed:
             return False
-        lines = (self.log.lines[n] for n in self._above(place))
-        return next((names_zone(_start(line)) for line in lines if _time_of(line) is not None), False)
+        lines = (self.log.lines[n] for n in self._preceding_indexes(index))
+        return next((names_zone(_encode_prefix(line)) for line in lines if _time_of(line) is not None), False)
 
     def told_at(self, place: int) -> datetime | None:
-        """The time of the record that a line belongs to."""
-        return next((at for n in self._above(place) if (at := self._written_at(n)) is not None), None)
+        """Return the timestamp of the record that contains the line at index ``place``."""
+        return next((at for n in self._preceding_indexes(place) if (at := self._written_at(n)) is not None), None)
 
-    def _written_at(self, place: int) -> datetime | None:
-        """The time that stands in a line; analysers ask for the same ones."""
-        if place not in self._times:
-            self._times[place] = _time_of(self.log.lines[place])
-        return self._times[place]
+    def _written_at(self, index: int) -> datetime | None:
+        """Return the timestamp in a line, cached across analysers."""
+        if index not in self._times:
+            self._times[index] = _time_of(self.log.lines[index])
+        return self._times[index]
 
     @staticmethod
-    def _above(place: int) -> range:
-        return range(place, max(-1, place - _TIMED), -1)
+    def _preceding_indexes(index: int) -> range:
+        return range(index, max(-1, index - _MAX_RECORD_LINES), -1)
 
     @cached_property
     def begins(self) -> datetime | None:
-        """The first time that it tells; a banner may stand before that."""
-        return next((at for line in self.log.lines[:_TIMED] if (at := _time_of(line)) is not None), None)
+        """The first timestamp in the log, skipping any startup banner."""
+        return next((at for line in self.log.lines[:_MAX_RECORD_LINES] if (at := _time_of(line)) is not None), None)
 
     @cached_property
-    def _ends(self) -> datetime | None:
+    def _end_time(self) -> datetime | None:
         return self.told_at(len(self.log.lines) - 1)
 
     @cached_property
     def _last_record(self) -> int:
-        """Where the last line with a time stands: what follows it, as a stack trace does, was said at once."""
+        """The index of the last timestamped line. Later lines, such as a stack trace, belong to its record."""
         last = len(self.log.lines) - 1
-        return next((n for n in self._above(last) if self._written_at(n) is not None), last)
+        return next((n for n in self._preceding_indexes(last) if self._written_at(n) is not None), last)
 
     @cached_property
     def _span(self) -> timedelta:
-        return self._ends - self.begins if self.begins is not None and self._ends is not None else timedelta(0)
+        return self._end_time - self.begins if self.begins is not None and self._end_time is not None else timedelta(0)
 
 
 def _time_of(line: str) -> datetime | None:
-    return time_in(_start(line))
+    return time_in(_encode_prefix(line))
 
 
-def _start(line: str) -> bytes:
+def _encode_prefix(line: str) -> bytes:
     return line[:SEARCHED].encode("utf-8", "replace")

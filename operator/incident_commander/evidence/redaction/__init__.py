@@ -1,6 +1,6 @@
-"""Secrets out of text and objects that leave the cluster, so that what a diagnosis needs stays.
+"""Redact secrets from text and objects that leave the cluster, preserving what diagnosis needs.
 
-What identifies or locates (hosts, ports, user names of connection strings, hashes, UIDs, IPs, times) survives;
-what lets somebody in (passwords, tokens, keys) and e-mail addresses do not. Each is replaced by
-``[REDACTED:kind]``; with a key, by ``[REDACTED:kind:tag]``, where equal secrets have equal tags.
+Hosts, ports, user names in connection strings, hashes, UIDs, IPs and timestamps are preserved. Passwords, tokens, keys
+and e-mail addresses become ``[REDACTED:kind]``. With a key, they become ``[REDACTED:kind:tag]``, where equal secrets
+have equal tags.
 """

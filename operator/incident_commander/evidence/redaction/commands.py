@@ -1,6 +1,6 @@
-"""Secrets that no ``name=value`` tells: arguments of commands, statements, protocols, lines of configuration.
+"""Patterns for secrets outside ``name=value`` pairs: in command arguments, statements and protocols.
 
-Each begins with a word that is searched for, and looks a bounded way behind it, so that the time is linear.
+Each pattern starts at a keyword and scans a bounded distance, so matching takes linear time.
 """
 
 from __future__ import annotations
@@ -11,16 +11,16 @@ from collections.abc import Iterator
 from incident_commander.evidence.redaction.named import INNER, MARK, OPENING
 
 _UP_TO = r"(?=[\w-]{0,20}\s)[^|;\r\n]{0,200}?\s"
-_GIVEN = (
+_OPTION_VALUE = (
     r"[\"']?(?P<secret>(?!\ue000|\$[({]|\$[A-Z_]{2,60}(?![^\s\"'])|-|\d{1,5}(?![^\s:]))"
     r"(?:(?<=')[^'\r\n]{3,400}|(?<=\")[^\"\r\n]{3,400}|[^\s\"']{3,400}))"
 )
-"""The value of an option: up to the quote with which it begins, or to a space. Neither a reference nor a port."""
+"""An option's value, up to the closing quote or whitespace. Excludes variable references and ports."""
 
 COMMANDS: tuple[tuple[str, str], ...] = (
-    # (what is searched for, lower-case texts of which it has one, with | between them)
+    # (pattern, lowercase hints separated by |)
     (
-        rf"(?:mysql|mariadb)(?:-?(?:admin|dump|import|check|show|sh))?(?=\s){_UP_TO}-p(?!ort\b)(?=\S){_GIVEN}",
+        rf"(?:mysql|mariadb)(?:-?(?:admin|dump|import|check|show|sh))?(?=\s){_UP_TO}-p(?!ort\b)(?=\S){_OPTION_VALUE}",
         "mysql|mariadb",
     ),
     (
@@ -28,28 +28,31 @@ COMMANDS: tuple[tuple[str, str], ...] = (
         r"[^\s:\"']{0,100}:(?P<secret>(?!\ue000|\$[({])[^\s\"']{1,400})",
         "curl",
     ),
-    (rf"(?:redis|valkey)-cli{_UP_TO}(?:-a|--pass)\s{{1,3}}{_GIVEN}", "redis-cli|valkey-cli"),
+    (rf"(?:redis|valkey)-cli{_UP_TO}(?:-a|--pass)\s{{1,3}}{_OPTION_VALUE}", "redis-cli|valkey-cli"),
     (
         rf"(?:sshpass|mongo|login|cqlsh|cypher-shell|rabbitmqadmin|beeline|7z){_UP_TO}"
-        rf"-p(?!(?:ort|ath|refix|rofile|roject|rotocol)\b)\s{{0,3}}{_GIVEN}",
+        rf"-p(?!(?:ort|ath|refix|rofile|roject|rotocol)\b)\s{{0,3}}{_OPTION_VALUE}",
         "sshpass|mongo|login|cqlsh|cypher-shell|rabbitmqadmin|beeline|7z",
     ),
-    (rf"(?:sqlcmd|mosquitto_[a-z]{{2,3}}|ipmitool|zip){_UP_TO}-P\s{{0,3}}{_GIVEN}", "sqlcmd|mosquitto_|ipmitool|zip"),
-    (rf"ldap[a-z]{{3,10}}{_UP_TO}-w\s{{0,3}}{_GIVEN}", "ldap"),
-    (rf"openssl{_UP_TO}-k\s{{1,3}}{_GIVEN}", "openssl"),
-    (rf"-pass(?:in|out)?[\s=]{{1,3}}pass:{_GIVEN}", "pass:"),
     (
-        rf"(?<!\w)(?:requirepass|masterauth|bindpw|rootpw)\s{{1,3}}(?!(?:is|was|not|and|or|for|in|has|must)\s|\S{{1,40}}:\s){_GIVEN}",
+        rf"(?:sqlcmd|mosquitto_[a-z]{{2,3}}|ipmitool|zip){_UP_TO}-P\s{{0,3}}{_OPTION_VALUE}",
+        "sqlcmd|mosquitto_|ipmitool|zip",
+    ),
+    (rf"ldap[a-z]{{3,10}}{_UP_TO}-w\s{{0,3}}{_OPTION_VALUE}", "ldap"),
+    (rf"openssl{_UP_TO}-k\s{{1,3}}{_OPTION_VALUE}", "openssl"),
+    (rf"-pass(?:in|out)?[\s=]{{1,3}}pass:{_OPTION_VALUE}", "pass:"),
+    (
+        rf"(?<!\w)(?:requirepass|masterauth|bindpw|rootpw)\s{{1,3}}(?!(?:is|was|not|and|or|for|in|has|must)\s|\S{{1,40}}:\s){_OPTION_VALUE}",
         "requirepass|masterauth|bindpw|rootpw",
     ),
-    (rf"-setcookie\s{{1,3}}{_GIVEN}", "-setcookie"),
+    (rf"-setcookie\s{{1,3}}{_OPTION_VALUE}", "-setcookie"),
 )
-"""What is given to programs."""
+"""Credentials in command-line arguments."""
 
 STATEMENTS: tuple[tuple[str, str], ...] = (
     (r"machine\s\S{1,200}\slogin\s\S{1,100}\spassword\s{1,3}(?P<secret>(?!\ue000)\S{1,400})", "machine"),
     (
-        r"(?<!locate revision )"  # Alembic's words, which no statement has
+        r"(?<!locate revision )"  # an Alembic error, not SQL
         r"(?i:identified\s(?:with\s\S{1,60}\s)?(?:by|as)\s(?:password\s)?)"
         rf"'?{OPENING}(?P<secret>(?!\ue000){INNER}{{1,400}})",
         "identified",
@@ -78,13 +81,13 @@ STATEMENTS: tuple[tuple[str, str], ...] = (
     (r"thin:[^\s/:@]{1,64}/(?P<secret>(?!\ue000)[^\s@\"']{1,200})@", "thin:"),
     (r"(?<![A-Za-z0-9+/])eyJhdXRo[A-Za-z0-9+/]{10,20000}={0,2}", "eyjhdxro"),
 )
-"""What is said to servers, and in addresses."""
+"""Credentials in SQL statements, protocol commands and URLs."""
 
 _COMPILED = tuple((re.compile(regex), hints.split("|")) for regex, hints in COMMANDS)
 
 
 def given_to_commands(line: str) -> Iterator[int]:
-    """Where in a command line secrets begin."""
+    """Yield the offset of each secret in a command line."""
     lowered = line.lower()
     for regex, hints in _COMPILED:
         if any(hint in lowered for hint in hints):

@@ -1,32 +1,31 @@
-"""Secrets within markup and encoded addresses, in dumps of objects, and named in other languages than English."""
+"""Patterns for secrets in markup, percent-encoded URLs, object dumps and non-English labels."""
 
 from __future__ import annotations
 
 from incident_commander.evidence.redaction.named import INNER, MARK, NAME, NO_VALUE, OPENING, REST
 
-_LESS = r"(?:<|&lt;|\\{1,64}u003c)"
-_MORE = r"(?:>|&gt;|\\{1,64}u003e)"
+_LT = r"(?:<|&lt;|\\{1,64}u003c)"
+_GT = r"(?:>|&gt;|\\{1,64}u003e)"
 _TEXT = (
-    rf"{_MORE}(?P<cdata><!\[CDATA\[)?+\s{{0,3}}+"
-    rf"(?P<secret>{NO_VALUE}(?!/[\w./-]{{1,200}}{_LESS})(?:(?!(?(cdata)\]\]>|{_LESS}))[^\r\n]){{1,4000}})(?(cdata)\]\]>){_LESS}/"
+    rf"{_GT}(?P<cdata><!\[CDATA\[)?+\s{{0,3}}+"
+    rf"(?P<secret>{NO_VALUE}(?!/[\w./-]{{1,200}}{_LT})(?:(?!(?(cdata)\]\]>|{_LT}))[^\r\n]){{1,4000}})(?(cdata)\]\]>){_LT}/"
 )
 
 _LEVEL = r"%(?P<level>(?:25){0,4})"
-"""The percent sign of an encoded character, which may be encoded as well. The others of an address are the same."""
+"""A percent sign at any encoding depth. All escapes in one URL have the same depth."""
 
-_OTHER_NAMES = (
+_TRANSLATED_NAMES = (
     r"(?:passwort|kennwort|mot\sde\spasse|contrase(?:ñ|n\u0303|n)a|(?<!de)senha|wachtwoord|has[łl]o|пароль|密码|密碼"
     r"|パスワード)"
 )
-_OTHER_WORDS = (
+_NOT_TRANSLATED_WORD = (
     r"(?!(?:ja|nein|oui|non|s[ií]|n[aã]o|sim|nee|tak|nie|да|нет|(?:un|in|non\s)?g[üu]ltig|falsch|fehlt|leer|erforderlich"
     r"|abgelaufen|ist|wurde|incorrecte?|invalide|requise?|expir[ée]e?|manquant|vide|incorrecta|inv[áa]lid[ao]"
     r"|requerida|caducada|vac[íi]a|incorreta|obrigat[óo]ria|expirada|onjuist|ongeldig|vereist|неверный)(?!\w))"
 )
 
 ENCODED: tuple[tuple[str, str], ...] = (
-    # (what is searched for, lower-case texts of which it has one, with | between them)
-    # postgres%3A%2F%2Fapp%3Ax%40db
+    # (pattern, lowercase hints separated by |)
     (
         rf"{_LEVEL}3[Aa](?://|%(?P=level)2[Ff]%(?P=level)2[Ff])(?:(?!%(?P=level)(?:3[Aa]|2[Ff]|40))[^\s\"'<>&]){{0,200}}"
         r"%(?P=level)3[Aa](?P<secret>(?!\ue000)(?:(?!%(?P=level)(?:40|2[Ff]))[^\s\"'<>&]){1,400})%(?P=level)40",
@@ -58,8 +57,8 @@ TOLD: tuple[tuple[str, str], ...] = (
     ),
     # Passwort: x   mot de passe : "x y"
     (
-        rf"(?i:{_OTHER_NAMES}){MARK}?(?:\s{{0,3}}[:=\uff1a]|\slautet:?)\s{{0,3}}{OPENING}?+"
-        rf"(?P<secret>\d{{4,6}}(?![\w.:/-])|(?i:{_OTHER_WORDS}){NO_VALUE}(?(quote){INNER}|{REST}){{3,400}})",
+        rf"(?i:{_TRANSLATED_NAMES}){MARK}?(?:\s{{0,3}}[:=\uff1a]|\slautet:?)\s{{0,3}}{OPENING}?+"
+        rf"(?P<secret>\d{{4,6}}(?![\w.:/-])|(?i:{_NOT_TRANSLATED_WORD}){NO_VALUE}(?(quote){INNER}|{REST}){{3,400}})",
         "passwort|kennwort|mot de passe|contrase|senha|wachtwoord|hasło|haslo|пароль|密码|密碼|パスワード",
     ),
 )

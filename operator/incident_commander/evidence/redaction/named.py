@@ -1,33 +1,34 @@
-"""Secrets that stand behind their names, as in ``password=x``, ``"token": "x"`` and ``--api-key x``."""
+"""Patterns for secrets that follow their names, as in ``password=x``, ``"token": "x"`` and ``--api-key x``."""
 
 from __future__ import annotations
 
 from incident_commander.evidence.redaction.names import ALONE, ANYWHERE
 
 ESCAPED = r"\\{0,64}"
-"""What stands before a quote in JSON or code within JSON or code: at each level twice as much and one."""
+"""The backslashes before a quote in nested JSON or code: 1, 3, 7 and so on, by depth."""
 MARK = rf"(?:{ESCAPED}(?:[\"']|u002[27])|&quot;|&#3[49];)"
-"""A quote of any kind and level."""
+"""A quotation mark in any encoding and at any nesting depth."""
 OPENING = rf"(?P<quote>(?P<escaped>{ESCAPED})(?:[\"']|u002[27])|&quot;|&#3[49];)"
 INNER = r"(?>(?P=escaped)(?P=escaped)\\.|(?!(?P=quote))[^\r\n])"
-"""One character up to the quote like ``OPENING``. Quotes of deeper levels are part of the text.
+"""One character of a string started by ``OPENING``, including more deeply nested quotes.
 
-Atomic, so that what is not closed takes no more than linear time."""
+The group is atomic, so an unterminated string takes linear time.
+"""
 
 
-_ENDING = (
+_NAME_SUFFIX = (
     r"(?i:s?(?:[_-](?:value|base(?:64)?|b64|hash|old|new|previous|current|next|live|test|prod|production|staging|dev"
     r"|[hre]s\d{3}|\d{1,2}))?)"
 )
 
 
-def _begun(name: str, behind: str = "") -> str:
-    """The name in any case. A set of letters at the beginning is much faster than ignoring case there."""
-    return f"[{name[0]}{name[0].upper()}]{behind}(?i:{name[1:]})"
+def _build_name_pattern(name: str, lookbehind: str = "") -> str:
+    """Build a case-insensitive pattern for a name. A leading character class is much faster than IGNORECASE."""
+    return f"[{name[0]}{name[0].upper()}]{lookbehind}(?i:{name[1:]})"
 
 
-NAME = f"(?:{'|'.join([*map(_begun, ANYWHERE), *(_begun(name, '(?<![A-Za-z].)') for name in ALONE)])}){_ENDING}"
-_PASSWORD = f"(?:{'|'.join([*map(_begun, ('password', 'passwd', 'passphrase')), _begun('pwd?', '(?<![A-Za-z].)')])})"
+NAME = f"(?:{'|'.join([*map(_build_name_pattern, ANYWHERE), *(_build_name_pattern(name, '(?<![A-Za-z].)') for name in ALONE)])}){_NAME_SUFFIX}"
+_PASSWORD = f"(?:{'|'.join([*map(_build_name_pattern, ('password', 'passwd', 'passphrase')), _build_name_pattern('pwd?', '(?<![A-Za-z].)')])})"
 
 _WORDS = (
     r"true|false|yes|no|null|nil|none|undefined|unset|empty|missing|required|invalid|incorrect|wrong|expired|expires"
@@ -35,17 +36,17 @@ _WORDS = (
     r"|authentication|authorization|auth|changed|rotated|refreshed|unknown|unauthorized|forbidden|ok|valid|accepted"
     r"|rejected|revoked|secret|token|password|key|redacted|hidden|disabled|enabled|default|using|string|bool|int|found"
 )
-"""What follows such a name in a sentence, and in `using password: YES`."""
+"""Ordinary words that follow a sensitive name, as in ``using password: YES``."""
 
-_ENDS = r"(?=[\s\"'&;,)}\]\\<]|[:.!?](?:\s|$)|$)"
+_VALUE_END = r"(?=[\s\"'&;,)}\]\\<]|[:.!?](?:\s|$)|$)"
 NO_VALUE = (
-    rf"(?!(?i:{_WORDS}|x{{3}}\S{{0,99}}){_ENDS})"
-    rf"(?!\ue000)(?!\$(?:[({{]|[A-Z][A-Z0-9_]{{1,60}}{_ENDS}))(?!\*{{2}})(?!<)(?!\d{{1,6}}{_ENDS})"
+    rf"(?!(?i:{_WORDS}|x{{3}}\S{{0,99}}){_VALUE_END})"
+    rf"(?!\ue000)(?!\$(?:[({{]|[A-Z][A-Z0-9_]{{1,60}}{_VALUE_END}))(?!\*{{2}})(?!<)(?!\d{{1,6}}{_VALUE_END})"
 )
-"""Neither a word of a sentence, nor redacted, a reference, a mask, or a small number."""
+"""Lookahead that rejects ordinary words, redaction markers, references, masks and small numbers."""
 
 _QUOTED = rf"{OPENING}(?P<secret>{NO_VALUE}{INNER}{{1,4000}})"
-"""Up to the quote with which it begins."""
+"""A quoted value, up to its closing quote."""
 _VALUE = rf"(?:\s{{0,3}}[\s,]\s{{0,3}}{MARK}?(?i:value){MARK}?)?"
 """Between the name and the value of ``name="password" value="x"`` and ``{"name":"PASSWORD","value":"x"}``."""
 _NEXT = (
@@ -56,7 +57,7 @@ REST = (
     rf"(?:[^\s\"'&;,)}}\]\\]|\\(?!{ESCAPED}(?:[\"']|[nrt]{_NEXT}))"
     rf"|[&,;](?!amp;|[\s\"'&,;)}}\]]|$|{_NEXT})|[\"')}}\]](?=\w))"
 )
-"""Of a value without quotes. What may separate it from the next name ends it only there: passwords have it as well."""
+"""One character of an unquoted value. Passwords may contain separators, so those end it only before a key."""
 
 NAMED: tuple[str, ...] = (
     # "password":"x"   'password': 'x'   \"password\":\"x\"
@@ -71,7 +72,7 @@ NAMED: tuple[str, ...] = (
     # password: x   Pass:x
     rf"(?:{_PASSWORD}\s{{0,2}}:\s{{0,3}}(?!\w{{2,20}}://)|[pP](?<![A-Za-z].)(?i:ass):)"
     rf"(?P<secret>{NO_VALUE}[^\s\"',;)}}\]]{REST}{{2,400}})",
-    # token: x, where x is neither a word of small letters nor the name of something
+    # token: x, where x is not a lowercase word or an identifier
     rf"{NAME}\s{{0,2}}:\s{{0,3}}(?P<secret>{NO_VALUE}(?=(?:[^\s\"',;)}}\]:]{{0,60}}[A-Z0-9+/]))"
     r"(?![A-Za-z]{1,40}=)[^\s\"',;)}\]:]{8,4000})",
     # "tokens":["x","y"]   passwords: [x, y]
@@ -82,14 +83,14 @@ NAMED: tuple[str, ...] = (
 )
 
 NAME_ENDS = rf"{NAME}(?=[\s:=>\"'\\&\]])"
-"""What each of these has in it."""
+"""A prefilter that every match of ``NAMED`` contains."""
 
 _MIXED = r"(?=[^\s\d]{0,99}\d)(?=[^\sA-Za-z]{0,99}[A-Za-z])"
 _NO_WORD = (
-    rf"(?!(?i:base-?64|sha|md5|bcrypt|argon|utf|v?\d{{1,4}}(?:-\w|[a-z]{{1,7}}{_ENDS})))"
+    rf"(?!(?i:base-?64|sha|md5|bcrypt|argon|utf|v?\d{{1,4}}(?:-\w|[a-z]{{1,7}}{_VALUE_END})))"
     rf"(?:{_MIXED}|\d{{5}}|[\w-]{{1,99}}[!@#$%^&*+~](?=\w)|(?:[a-z]{{2,20}}-){{3}})"
 )
-"""What no word of a sentence is: letters with digits, many digits, signs within a word, four words in one."""
+"""A value unlike prose: letters with digits, a long number, embedded symbols or four hyphenated words."""
 _PASSWORDS = "password|passwd|passphrase|pwd|pw "
 SAID: tuple[tuple[str, str], ...] = (
     # with password "x"
@@ -124,7 +125,7 @@ SAID: tuple[tuple[str, str], ...] = (
     ),
     (rf"(?i:token):?\s{{1,3}}\\?[\"'`]?(?P<secret>{_MIXED}[A-Za-z0-9]{{20,4000}})", "token"),
 )
-"""What sentences tell: only values that are quoted, or no words."""
+"""Secrets in English sentences. The value must be quoted or unlike a word."""
 
 MAYBE = (
     r"(?P<name>(?:key|KEY|Key|auth|AUTH|Auth|cookie|COOKIE|Cookie|SIGNING|ENCRYPTION|HMAC|HS\d{3})s?(?:_[A-Z0-9]{1,10})?)"
@@ -135,4 +136,4 @@ MAYBE_HINTS = (
     "key=|key:|key\"|key'|key_|key\\|keys|auth=|auth:|auth\"|auth'|auth\\|cookie"
     "|_signing|_encryption|_hmac|hmac_|jwt_hs"
 )
-"""Names that are those of secrets only with certain words before them, or certain values behind."""
+"""Hints for ``MAYBE``, whose names are sensitive only with certain prefixes or values."""

@@ -1,4 +1,4 @@
-"""What names of variables, keys and fields say about their values."""
+"""Decide from the name of a variable, key or field whether its value is a secret."""
 
 from __future__ import annotations
 
@@ -13,26 +13,28 @@ ANYWHERE = (
     "signing[_-]?key", "master[_-]?key", "account[_-]?key", "auth[_-]?key", "license[_-]?key", "client-key-data",
     "session[_-]?id", "x-amz-signature", "x-goog-signature",
 )  # fmt: skip
-"""Names of settings, fields, headers and parameters that hold a secret, also as the end of a longer name."""
+"""Sensitive names, which also match as the suffix of a longer name."""
 
 _DIRECTORY = r"(?![\"']?[:=]\s?[\"']?/[\w./-]{0,200}(?:[\s\"',;]|$))"
-"""``PWD=/srv/shop`` is where a program runs."""
+"""Excludes the working directory, as in ``PWD=/srv/shop``."""
 ALONE = ("pass", f"pwd?{_DIRECTORY}", "psk", "csrf", "xsrf", "otp", "salt", "pepper", "jsessionid", "phpsessid")
-"""Those that are the ends of other words as well (compass, bypass)."""
+"""Sensitive names that must be whole words, so that "compass" and "bypass" do not match."""
 
-_ELSEWHERE = ("passwort", "kennwort", "mot_?de_?passe", "contrase[nñ]a", "(?<!de)senha", "wachtwoord")
-"""In other languages."""
+_TRANSLATIONS = ("passwort", "kennwort", "mot_?de_?passe", "contrase[nñ]a", "(?<!de)senha", "wachtwoord")
+"""Translations of "password"."""
 
 _SECRET = re.compile(
-    rf"(?:(?:{'|'.join((*ANYWHERE, *_ELSEWHERE))})|(?:^|[^A-Za-z])(?:{'|'.join(ALONE)}))s?"
+    rf"(?:(?:{'|'.join((*ANYWHERE, *_TRANSLATIONS))})|(?:^|[^A-Za-z])(?:{'|'.join(ALONE)}))s?"
     r"(?:[_.-]?(?:value|data|base(?:64)?|b64|hash|primary|secondary|admin|root|user|ro|rw|old|new|previous|current|next"
     r"|live|test|prod|production|staging|dev|[hre]s\d{3}|\d{1,3}))?$|^tf_token_",
     re.IGNORECASE,
 )
 _WORD = re.compile(r"[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+|\.")
-_ADDED = re.compile(r"base|base64|b64|value|old|new|previous|current|next|live|test|prod|production|staging|dev")
-"""What is written after the word that counts, as in ``SECRET_KEY_BASE`` and ``APP_KEY_2``."""
-_OF_DATA = re.compile(
+_NEUTRAL_SUFFIX = re.compile(
+    r"base|base64|b64|value|old|new|previous|current|next|live|test|prod|production|staging|dev"
+)
+"""Suffixes that do not change a name's meaning, as in ``SECRET_KEY_BASE``."""
+_NON_SECRET_KEY = re.compile(
     r"public|pub|publishable|authorized|known|host|primary|foreign|partition|partitioning|sort|sorting|range"
     r"|shard|sharding|row|column|cache|lookup|index|unique|composite|natural|surrogate|cluster|clustering|group"
     r"|grouping|dedup|dedupe|deduplication|idempotency|correlation|message|record|object|file|path|s3|topology"
@@ -41,17 +43,17 @@ _OF_DATA = re.compile(
     r"|product|customer|tenant|issue|jira|registry|hot|arrow|function|theme|sequence|state|sequencing|parent"
     r"|child|first|last|min|max|start|end"
 )
-"""Keys of these kinds find or order data, or are for everybody."""
-_EITHER = re.compile(r"hash|routing|storage|event|user|username|password|name|id|session|data|project|\.|keys")
-"""Keys of these kinds are secrets of some applications, and names of something in others."""
-_FOR_ENTRY = re.compile(r"basic|redis|valkey|registry|docker|npm")
+"""Qualifiers of public keys and lookup keys, which are not secret."""
+_AMBIGUOUS_KEY = re.compile(r"hash|routing|storage|event|user|username|password|name|id|session|data|project|\.|keys")
+"""Qualifiers of keys that are secrets in some applications and identifiers in others."""
+_AUTH_PREFIX = re.compile(r"basic|redis|valkey|registry|docker|npm")
 _RANDOM = re.compile(
     r"(?:base64:)?(?=[^\d]*\d)(?=[^A-Za-z]*[A-Za-z])(?:[A-Za-z0-9]{20,}[A-Za-z0-9+/_=-]*"
     r"|(?=[^a-z]*[a-z])(?=[^A-Z]*[A-Z])(?=[^\d]*\d[^\d]*\d)[A-Za-z0-9+_=-]{12,})|[A-Za-z0-9+/]{16,}={1,2}"
 )
 _SIGNED = re.compile(r"session|sessions|cookie|cookies|jwt|jws|jwe|token|tokens|csrf|webhook|webhooks|request|url|hmac")
 _SIGNING = re.compile(r"signing|encryption|hs|sha")
-"""With what those are signed, as in ``COOKIE_SIGNING`` and ``JWT_HS256``, unless it is the name of an algorithm."""
+"""Suffixes of signing keys, as in ``COOKIE_SIGNING`` and ``JWT_HS256``. Algorithm names are exempt as values."""
 _ALGORITHM = re.compile(
     r"(?:hmac-?)?(?:sha-?|[hrep]s)(?:1|256|384|512)|a(?:es-?)?(?:128|192|256)(?:-?(?:gcm|cbc|ctr|kw))?|ed25519", re.I
 )
@@ -61,41 +63,41 @@ _HARMLESS = re.compile(
     r"|\$\([\w.-]+\)|\$\{[\w.:-]+\}|(?:arn:aws|vault:|op://|ref\+\w+:)\S*",
     re.IGNORECASE,
 )
-"""Values of a variable such as ``TOKEN_ENABLED``: nothing, a switch, a number, a time, a path, a reference."""
+"""Values that are not secrets: empty, booleans, numbers, durations, paths and references."""
 _USER_AND_PASSWORD = re.compile(r"[\w.@-]{1,100}:(?!\d{1,5}$|/)\S+")
 
 
 def tells_secret(name: str, value: str, *, in_text: bool = False) -> bool:
-    """Whether a value of that name is a secret, unless it is a switch or the like.
+    """Return True if the name and value indicate a secret. Unlike ``holds_secret``, booleans are not exempt.
 
-    ``in_text``: a name of small letters may as well be a field of a log record, so that the value must look random.
+    With ``in_text``, a lowercase name may be an ordinary log field, so the value must also look random.
     """
     if _ALGORITHM.fullmatch(value) and not _SECRET.search(name):
         return False
-    sure = _sure(name)
-    if sure and not (in_text and name != name.upper()):
+    sensitive = _classify_name(name)
+    if sensitive and not (in_text and name != name.upper()):
         return True
-    return sure is not False and (
+    return sensitive is not False and (
         _RANDOM.fullmatch(value) is not None
-        or (name[-4:].lower() == "auth" and _USER_AND_PASSWORD.fullmatch(_decoded(value)) is not None)
+        or (name[-4:].lower() == "auth" and _USER_AND_PASSWORD.fullmatch(_decode_base64(value)) is not None)
     )
 
 
 def holds_secret(name: str, value: str) -> bool:
-    """Whether a variable or key of that name, with that value, holds a secret."""
+    """Return True if a variable or key with this name and value holds a secret."""
     value = value.strip()
     if value.isdigit() and len(value) > 3 and _PASSWORD.search(name):
-        return True  # of a token it may be a count
+        return True  # passwords only: a numeric "token" may be a count
     return _HARMLESS.fullmatch(value) is None and tells_secret(name, value)
 
 
 def looks_random(value: str) -> bool:
-    """Whether a value is no name of anything."""
+    """Return True if a value looks randomly generated."""
     return _RANDOM.fullmatch(value) is not None
 
 
-def _decoded(value: str) -> str:
-    """What a login of a registry is in base64, or else the value."""
+def _decode_base64(value: str) -> str:
+    """Decode base64, as used for registry credentials. Return other values unchanged."""
     try:
         return b64decode(value, validate=True).decode()
     except ValueError:
@@ -103,20 +105,20 @@ def _decoded(value: str) -> str:
 
 
 @lru_cache(4096)
-def _sure(name: str) -> bool | None:
-    """Whether a name is that of a secret; None: its value decides."""
+def _classify_name(name: str) -> bool | None:
+    """Return whether a name is sensitive, or None if that depends on the value."""
     if _SECRET.search(name):
         return True
     words = [word.lower() for word in _WORD.findall(name[-128:])]
-    while words and (_ADDED.fullmatch(words[-1]) or words[-1].isdigit()):
+    while words and (_NEUTRAL_SUFFIX.fullmatch(words[-1]) or words[-1].isdigit()):
         words.pop()
     last, before = (words[-1], words[-2] if len(words) > 1 else "") if words else ("", "")
     if last in ("key", "keys"):
-        if not before or _OF_DATA.fullmatch(before):
+        if not before or _NON_SECRET_KEY.fullmatch(before):
             return False
-        return None if _EITHER.fullmatch(before) or last == "keys" else True
+        return None if _AMBIGUOUS_KEY.fullmatch(before) or last == "keys" else True
     if last == "auth":
-        return True if _FOR_ENTRY.fullmatch(before) else None
+        return True if _AUTH_PREFIX.fullmatch(before) else None
     if last == "cookie":
         return True if before and before != "session" else None
     if last == "hmac" or (_SIGNING.fullmatch(last) and _SIGNED.fullmatch(before)):

@@ -1,4 +1,4 @@
-"""Kubernetes objects without their secrets: by the names of variables and keys, and by what texts look like."""
+"""Redact Kubernetes objects, by key name and by value pattern."""
 
 from __future__ import annotations
 
@@ -14,47 +14,47 @@ from incident_commander.ports import Object
 
 _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
 _IDENTITY = frozenset({"apiVersion", "kind", "uid", "resourceVersion", "creationTimestamp", "image", "imageID", "name"})
-"""Fields whose texts are never secrets, and would be missed. ``caBundle`` is public, and long."""
+"""Identifying fields, which are never secret and are needed for diagnosis."""
 
 
 def redact_object(kind: Kind, obj: Object, redactor: Redactor) -> Object:
-    """A copy that may leave the cluster.
+    """Return a redacted copy of an object that is safe to export.
 
-    Of ``managedFields`` who wrote and when is kept, and the last-applied annotation is not. Of a Secret, type,
-    names and keys are kept and each value becomes a tag; so do values of variables, ConfigMap keys and annotations
-    whose names say that they are secret. All other texts are searched.
+    ``managedFields`` is reduced to managers and times, and the last-applied annotation is dropped. All Secret values
+    become markers, as do variables, ConfigMap keys and annotations with sensitive names. Other strings are scanned for
+    credentials.
     """
     meta = dict(fields.mapping(obj, "metadata"))
     if "managedFields" in meta:
         meta["managedFields"] = edits(kind, obj)
     annotations = fields.mapping(meta, "annotations")
     if annotations:
-        kept = {} if kind == SECRET else {k: v for k, v in annotations.items() if k != _LAST_APPLIED}
-        meta["annotations"] = _named(kept, redactor)
+        retained = {} if kind == SECRET else {k: v for k, v in annotations.items() if k != _LAST_APPLIED}
+        meta["annotations"] = _redact_entries(retained, redactor)
     cleaned: Object = {**obj, "metadata": meta}
     if kind == SECRET:
-        return _without_values(cleaned, redactor)
+        return _redact_secret(cleaned, redactor)
     if kind == CONFIG_MAP:
         data, binary = fields.mapping(obj, "data"), fields.mapping(obj, "binaryData")
         rest = {k: v for k, v in cleaned.items() if k not in ("data", "binaryData")}
-        found: Object = redact_value(rest, redactor)
+        redacted: Object = redact_value(rest, redactor)
         if data:
-            found["data"] = _named(data, redactor)
+            redacted["data"] = _redact_entries(data, redactor)
         if binary:
-            found["binaryData"] = {k: redactor.hide(str(v), "binary") for k, v in binary.items()}
-        return found
+            redacted["binaryData"] = {k: redactor.hide(str(v), "binary") for k, v in binary.items()}
+        return redacted
     return dict(redact_value(cleaned, redactor))
 
 
-def _without_values(secret: Object, redactor: Redactor) -> Object:
-    kept: Object = {
+def _redact_secret(secret: Object, redactor: Redactor) -> Object:
+    header: Object = {
         key: secret[key] for key in ("apiVersion", "kind", "metadata", "type", "immutable") if key in secret
     }
     values = {**fields.mapping(secret, "data"), **fields.mapping(secret, "stringData")}
-    return {**kept, "data": {key: redactor.hide(str(value), "secret") for key, value in values.items()}}
+    return {**header, "data": {key: redactor.hide(str(value), "secret") for key, value in values.items()}}
 
 
-def _named(entries: dict[str, Any], redactor: Redactor) -> dict[str, Any]:
+def _redact_entries(entries: dict[str, Any], redactor: Redactor) -> dict[str, Any]:
     return {
         key: redactor.hide(value, "named")
         if isinstance(value, str) and holds_secret(str(key), value)
@@ -64,60 +64,60 @@ def _named(entries: dict[str, Any], redactor: Redactor) -> dict[str, Any]:
 
 
 def redact_value(value: Any, redactor: Redactor) -> Any:
-    """Any JSON value, all of whose texts are searched."""
+    """Redact every string in a JSON value, recursively."""
     if isinstance(value, str):
-        return _searched(value, redactor)
+        return _redact_string(value, redactor)
     if isinstance(value, list):
         if len(value) > 1 and all(isinstance(item, str) for item in value):
-            value = _command(value, redactor)
+            value = _redact_command(value, redactor)
         return [
-            redactor.hide(item, "named") if _follows_flag(value, place) else redact_value(item, redactor)
-            for place, item in enumerate(value)
+            redactor.hide(item, "named") if _follows_flag(value, index) else redact_value(item, redactor)
+            for index, item in enumerate(value)
         ]
     if not isinstance(value, dict):
         return value
-    name, held = value.get("name"), value.get("value")
-    if isinstance(name, str) and isinstance(held, str) and holds_secret(name, held):
+    name, content = value.get("name"), value.get("value")
+    if isinstance(name, str) and isinstance(content, str) and holds_secret(name, content):
         # An environment variable, an HTTP header of a probe, a parameter.
-        value = {**value, "value": redactor.hide(held, "named")}
+        value = {**value, "value": redactor.hide(content, "named")}
     if isinstance(value.get("args"), list):
-        value = {**value, "args": _arguments(value, redactor)}
+        value = {**value, "args": _redact_container_args(value, redactor)}
     return {
-        key: below if key in _IDENTITY and isinstance(below, str) else redact_value(below, redactor)
-        for key, below in value.items()
+        key: child if key in _IDENTITY and isinstance(child, str) else redact_value(child, redactor)
+        for key, child in value.items()
     }
 
 
-def _arguments(container: dict[str, Any], redactor: Redactor) -> list[Any]:
-    """The arguments of a container, whose program its command or else its image tells."""
+def _redact_container_args(container: dict[str, Any], redactor: Redactor) -> list[Any]:
+    """Redact a container's ``args``, identifying the executable from its command or else its image."""
     image = str(container.get("image", "")).rpartition("/")[2]
     program, arguments = container.get("command") or [image.partition("@")[0].partition(":")[0]], container["args"]
     if not isinstance(program, list) or not all(isinstance(part, str) for part in (*program, *arguments)):
         return list(arguments)
-    return _command([*program, *arguments], redactor)[len(program) :]
+    return _redact_command([*program, *arguments], redactor)[len(program) :]
 
 
-def _command(arguments: list[str], redactor: Redactor) -> list[str]:
-    """Arguments without the secrets that only the program before them tells, as of ``mysql -px``."""
-    kept = list(arguments)
+def _redact_command(arguments: list[str], redactor: Redactor) -> list[str]:
+    """Redact arguments that are secret only for a specific command, such as ``mysql -pPASSWORD``."""
+    redacted = list(arguments)
     for start in given_to_commands(" ".join(arguments)):
-        for place, argument in enumerate(arguments):
-            # Behind a space it is a command line of its own, as of ``sh -c``, which is searched as a text.
+        for index, argument in enumerate(arguments):
+            # An argument with spaces is a nested command line (`sh -c`), which is scanned as text instead.
             if 0 <= start < len(argument) and " " not in argument[:start]:
-                kept[place] = argument[:start] + redactor.hide(argument[start:], "command")
+                redacted[index] = argument[:start] + redactor.hide(argument[start:], "command")
             start -= len(argument) + 1
-    return kept
+    return redacted
 
 
-def _follows_flag(arguments: list[Any], place: int) -> bool:
-    """Whether an argument is the value of a flag such as ``--password`` before it."""
-    flag, value = arguments[place - 1] if place else None, arguments[place]
+def _follows_flag(arguments: list[Any], index: int) -> bool:
+    """Return True if the argument is the value of a sensitive flag such as ``--password``."""
+    flag, value = arguments[index - 1] if index else None, arguments[index]
     if not isinstance(flag, str) or not isinstance(value, str) or not flag.startswith("-") or "=" in flag:
         return False
     return not value.startswith("-") and holds_secret(flag.lstrip("-"), value)
 
 
-def _searched(text: str, redactor: Redactor) -> str:
+def _redact_string(text: str, redactor: Redactor) -> str:
     if len(text) < 6:
         return text
     return "\n".join(redactor.lines(text.split("\n"))) if "\n" in text else redactor.text(text)

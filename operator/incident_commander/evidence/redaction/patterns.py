@@ -1,8 +1,7 @@
-"""What secrets look like. A pattern's group ``secret`` is replaced; without that group, the whole match.
+"""Secret detection patterns. The group ``secret`` is redacted or, without that group, the whole match.
 
-Every pattern takes time linear in the text: repetitions are bounded, and none stands before a name that is
-searched for. Sources of the vendors' formats: their documentation of token prefixes, and the rules of gitleaks
-and GitHub's secret scanning.
+Every pattern runs in linear time: repetitions are bounded and never precede a searched name. Vendor token formats come
+from vendor documentation and the rules of gitleaks and GitHub secret scanning.
 """
 
 from __future__ import annotations
@@ -17,14 +16,15 @@ from incident_commander.evidence.redaction.named import MAYBE, MAYBE_HINTS, NAME
 from incident_commander.evidence.redaction.sentences import SENTENCES
 
 HIDDEN = re.compile("\ue000(\\d+)\ue001")
-"""Where something was redacted already, while the other patterns are applied."""
+"""The sentinel that replaces a redacted span while the remaining patterns run."""
 
 
 @dataclass(frozen=True, slots=True)
 class Pattern:
-    """One kind of secret. ``hints``: each match contains one of these lower-case texts; none: a name of a secret.
+    """A pattern for one kind of secret.
 
-    ``outline``: a quicker pattern that is found in lower case wherever this one is, in ASCII text.
+    Every match contains one of the lowercase ``hints`` or, if there are none, a sensitive name. ``outline`` is a faster
+    prefilter for lowercased ASCII text.
     """
 
     kind: str
@@ -34,8 +34,8 @@ class Pattern:
 
 
 def _pattern(kind: str, regex: str, hints: str = "", flags: int = 0, outline: str = "") -> Pattern:
-    told = tuple(hints.split("|")) if hints else ()
-    return Pattern(kind, re.compile(regex, flags), told, re.compile(outline) if outline else None)
+    substrings = tuple(hints.split("|")) if hints else ()
+    return Pattern(kind, re.compile(regex, flags), substrings, re.compile(outline) if outline else None)
 
 
 _SCHEMES = "bearer|basic|token|digest|negotiate|api-?key|sharedkey|key"
@@ -121,13 +121,13 @@ PATTERNS: tuple[Pattern, ...] = (
         "@",
     ),
 )
-"""In the order in which they are applied."""
+"""All patterns, in order of application."""
 
 HINTS = tuple(
-    (hint, tuple(place for place, pattern in enumerate(PATTERNS) if hint in pattern.hints))
+    (hint, tuple(index for index, pattern in enumerate(PATTERNS) if hint in pattern.hints))
     for hint in dict.fromkeys(hint for pattern in PATTERNS for hint in pattern.hints)
 )
-"""Each with the places of the patterns that it is for."""
-OF_NAMES = tuple(place for place, pattern in enumerate(PATTERNS) if not pattern.hints)
-"""Those that are tried only where ``NAMED_AT_ALL`` finds something: one search instead of many."""
+"""Each hint with the indexes of its patterns."""
+OF_NAMES = tuple(index for index, pattern in enumerate(PATTERNS) if not pattern.hints)
+"""Indexes of the patterns without hints, which share one prefilter for sensitive names."""
 NAMED_AT_ALL = re.compile(NAME_ENDS)

@@ -1,4 +1,4 @@
-"""Text without its secrets."""
+"""Redact secrets from text."""
 
 from __future__ import annotations
 
@@ -29,11 +29,11 @@ _NAMES = (
     "salt",
     "signature",
 )
-"""Lower-case pieces, one of which every name of a secret has."""
-_AFTER = re.compile("[:=>\"']")
-_OF_NAME = f"{string.ascii_letters}{string.digits}_.-"
-_NEAR = 64
-"""Characters within which a name ends and its value begins, or which an option's dashes stand before a name."""
+"""Lowercase substrings, of which every sensitive name contains one."""
+_SEPARATOR = re.compile("[:=>\"']")
+_NAME_CHARACTERS = f"{string.ascii_letters}{string.digits}_.-"
+_MAX_NAME_DISTANCE = 64
+"""Maximum characters between a name and its value, or between an option's dashes and the name."""
 _BEGIN = re.compile(r"-----BEGIN[A-Z ]{0,40} PRIVATE KEY(?: BLOCK)?-----")
 _END = re.compile(r"-----END[A-Z ]{0,40} PRIVATE KEY(?: BLOCK)?-----")
 _MAX_KEY_LINES = 400
@@ -42,10 +42,10 @@ _SENTINELS = re.compile("[\ue000\ue001]")
 
 
 class Redactor:
-    """Pure: the same text and key give the same answer.
+    """A deterministic secret redactor.
 
-    ``key`` makes the tags of equal secrets equal, and tells nothing about them to who does not have it; forget
-    it afterwards. None: no tags.
+    With a ``key``, markers carry an HMAC tag, so equal secrets can be correlated without being revealed. Discard the
+    key after use.
     """
 
     def __init__(self, key: bytes | None = None, *, keep_emails: bool = False) -> None:
@@ -53,7 +53,7 @@ class Redactor:
         self._keep_emails = keep_emails
 
     def hide(self, secret: str, kind: str) -> str:
-        """What stands for a secret, or what stands for it already."""
+        """Return the redaction marker for a secret. An existing marker is returned unchanged."""
         if _MARKER.fullmatch(secret):
             return secret
         if self._key is None:
@@ -62,20 +62,20 @@ class Redactor:
         return f"[REDACTED:{kind}:{tag}]"
 
     def text(self, text: str) -> str:
-        """The text without secrets and e-mail addresses. Redacting twice changes nothing."""
-        hidden = _Hidden(self)
+        """Redact secrets and e-mail addresses from a text. Idempotent."""
+        hidden = _Redactions(self)
         text = _SENTINELS.sub("\ufffd", text)
         if "[REDACTED:" in text:
             text = _MARKER.sub(lambda match: hidden.keep(match[0]), text)
         if "PRIVATE KEY" in text:
             text = hidden.keys(text)
         lowered = text.lower()
-        spaced = " ".join(lowered.split())  # as hints are written, whatever stands between the words
-        found = {place for hint, places in HINTS if hint in spaced for place in places}
-        if _may_name(lowered) and NAMED_AT_ALL.search(text) is not None:
-            found.update(OF_NAMES)
-        for place in sorted(found):
-            pattern = PATTERNS[place]
+        spaced = " ".join(lowered.split())  # hints use single spaces
+        candidates = {index for hint, indexes in HINTS if hint in spaced for index in indexes}
+        if _may_name_secret(lowered) and NAMED_AT_ALL.search(text) is not None:
+            candidates.update(OF_NAMES)
+        for index in sorted(candidates):
+            pattern = PATTERNS[index]
             if self._keep_emails and pattern.kind == "email":
                 continue
             if pattern.outline is None or not text.isascii() or pattern.outline.search(lowered):
@@ -83,77 +83,80 @@ class Redactor:
         return hidden.shown(text)
 
     def lines(self, lines: Iterable[str]) -> Iterator[str]:
-        """The same for the lines of a log, in which a private key may take many."""
-        within, below = 0, Below()
+        """Redact a sequence of lines, including secrets such as private keys that span several."""
+        key_lines, scanner = 0, Below()
         for line in lines:
-            if within:
-                within += 1
-                if _END.search(line) or within > _MAX_KEY_LINES:
-                    within = 0
+            if key_lines:
+                key_lines += 1
+                if _END.search(line) or key_lines > _MAX_KEY_LINES:
+                    key_lines = 0
                 continue
-            begun, found = _BEGIN.search(line), below.secret(line)
-            if found and not begun:
-                start, end = found
+            key_start, span = _BEGIN.search(line), scanner.secret(line)
+            if span and not key_start:
+                start, end = span
                 yield line[:start] + self.hide(line[start:end], "named") + line[end:]
                 continue
             yield self.text(line)
-            if begun and not _END.search(line, begun.end()):
-                within = 1
+            if key_start and not _END.search(line, key_start.end()):
+                key_lines = 1
 
 
-def _may_name(lowered: str) -> bool:
-    """Whether a secret may be named: cheap, so that the patterns need not look at what speaks of tokens and keys."""
+def _may_name_secret(lowered: str) -> bool:
+    """Return True if a sensitive name is near a separator or option dashes. A cheap prefilter for name patterns."""
     for name in _NAMES:
-        place = lowered.find(name)
-        while place >= 0:
-            if _AFTER.search(lowered, place, place + _NEAR) or "--" in lowered[max(0, place - _NEAR) : place]:
+        offset = lowered.find(name)
+        while offset >= 0:
+            if (
+                _SEPARATOR.search(lowered, offset, offset + _MAX_NAME_DISTANCE)
+                or "--" in lowered[max(0, offset - _MAX_NAME_DISTANCE) : offset]
+            ):
                 return True
-            place = lowered.find(name, place + 1)
+            offset = lowered.find(name, offset + 1)
     return False
 
 
-def _tells(match: re.Match[str]) -> bool:
-    """Whether the whole name, of which a pattern knows the end, is that of a secret."""
-    before = match.string[max(0, match.start() - _NEAR) : match.end("name")]
-    return tells_secret(before[len(before.rstrip(_OF_NAME)) :], match["secret"], in_text=True)
+def _is_sensitive_match(match: re.Match[str]) -> bool:
+    """Return True if the full name, of which the pattern matched only the suffix, indicates a secret."""
+    before = match.string[max(0, match.start() - _MAX_NAME_DISTANCE) : match.end("name")]
+    return tells_secret(before[len(before.rstrip(_NAME_CHARACTERS)) :], match["secret"], in_text=True)
 
 
-class _Hidden:
-    """What was found so far in one text. A sentinel stands for it, which no pattern looks into."""
+class _Redactions:
+    """The redactions in one text, held as sentinels so that later patterns cannot match inside them."""
 
     def __init__(self, redactor: Redactor) -> None:
         self._redactor = redactor
         self._markers: list[str] = []
 
     def keep(self, marker: str) -> str:
-        """The sentinel for a marker."""
+        """Store a marker and return its sentinel."""
         self._markers.append(marker)
         return f"\ue000{len(self._markers) - 1}\ue001"
 
     def keys(self, text: str) -> str:
-        """Private keys, to their end or to the end of the text."""
-        kept, place = [], 0
-        while begun := _BEGIN.search(text, place):
-            ended = _END.search(text, begun.end())
-            end = ended.end() if ended else len(text)
-            found = self._redactor.hide(text[begun.start() : end], "private-key")
-            kept += [text[place : begun.start()], self.keep(found)]
-            place = end
-        return "".join([*kept, text[place:]])
+        """Replace PEM private keys with sentinels. An unterminated key extends to the end of the text."""
+        parts, offset = [], 0
+        while header := _BEGIN.search(text, offset):
+            footer = _END.search(text, header.end())
+            end = footer.end() if footer else len(text)
+            marker = self._redactor.hide(text[header.start() : end], "private-key")
+            parts += [text[offset : header.start()], self.keep(marker)]
+            offset = end
+        return "".join([*parts, text[offset:]])
 
     def matches(self, pattern: Pattern, text: str) -> str:
-        """What a pattern finds."""
+        """Replace the secrets that a pattern matches with sentinels."""
         group = "secret" if "secret" in pattern.regex.groupindex else 0
 
-        def replaced(match: re.Match[str]) -> str:
-            if "name" in pattern.regex.groupindex and not _tells(match):
+        def substitute(match: re.Match[str]) -> str:
+            if "name" in pattern.regex.groupindex and not _is_sensitive_match(match):
                 return match[0]
             start, end = match.start(group) - match.start(), match.end(group) - match.start()
             marker = self._redactor.hide(match[group], pattern.kind)
             return match[0][:start] + self.keep(marker) + match[0][end:]
 
-        return pattern.regex.sub(replaced, text)
+        return pattern.regex.sub(substitute, text)
 
     def shown(self, text: str) -> str:
-        """The markers in the places of their sentinels."""
+        """Replace the sentinels with their redaction markers."""
         return HIDDEN.sub(lambda match: self._markers[int(match[1])], text)

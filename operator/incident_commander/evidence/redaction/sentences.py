@@ -1,6 +1,6 @@
-"""Secrets that people tell in sentences, in many languages: ``log in: admin / x``, ``with x as password``.
+"""Patterns for secrets in prose in many languages: ``log in: admin / x``, ``with x as password``.
 
-A sentence names a secret as often as it speaks about one, so only what no word and no name looks like counts.
+Prose often mentions a secret without revealing it, so only values unlike words and identifiers are matched.
 """
 
 from __future__ import annotations
@@ -8,10 +8,10 @@ from __future__ import annotations
 _BEGIN = r"(?<![A-Za-z0-9_/.@:+=-])"
 _END = r"(?![A-Za-z0-9_/@:+=-]|\.\w)"
 _CODE = r"(?!\ue000)(?=[^\s\d]{1,60}\d)(?=[^\sa-z]{0,60}[a-z])(?=[^\sA-Z]{0,60}[A-Z])[A-Za-z0-9!#$^*+~_-]{7,200}"
-"""Small and large letters and digits in one."""
-_SPEAKABLE = r"(?:(?![b-df-hj-np-tv-xz]{4})[a-z])"
-_NO_NAME = rf"(?!(?>[A-Z]*+{_SPEAKABLE}{{2,}}+|[A-Z]++|v?\d++|[_-])++{_END})"
-"""Unlike ``Base64UrlDecoder`` and ``IPv6Address``: names are made of words."""
+"""A token that mixes lowercase letters, uppercase letters and digits."""
+_PRONOUNCEABLE = r"(?:(?![b-df-hj-np-tv-xz]{4})[a-z])"
+_NO_NAME = rf"(?!(?>[A-Z]*+{_PRONOUNCEABLE}{{2,}}+|[A-Z]++|v?\d++|[_-])++{_END})"
+"""Lookahead that rejects identifiers made of words, such as ``Base64UrlDecoder`` and ``IPv6Address``."""
 _BEHIND = r"(?<=[\s:=\uff1a(\uff08は是为為\"'`/])"
 
 _PASSWORDS = (
@@ -29,11 +29,10 @@ _LINK = rf"(?:\s{_FILLER}){{0,3}}\s{{0,2}}{_SIGN}{{0,2}}\s{{0,2}}[\"'`]?"
 _CLEAR_LINK = rf"(?:(?:\s{_FILLER}){{1,3}}\s{{0,2}}{_SIGN}?|\s{{0,2}}{_SIGN}{{1,2}})\s{{0,2}}[\"'`]?"
 _USER = r"(?:[\w.@-]{1,40}(?:\s/\s|:|/))?"
 
-_CALLED = r"\s(?:as|is|was)\s(?:(?:the|its|your|my|our)\s)?(?:password|passphrase|secret|token|key)(?![\w-])"
+_AS_PASSWORD = r"\s(?:as|is|was)\s(?:(?:the|its|your|my|our)\s)?(?:password|passphrase|secret|token|key)(?![\w-])"
 
 SENTENCES: tuple[tuple[str, str, str], ...] = (
-    # (what is searched for, lower-case texts of which it has one, with | between them, its outline or nothing)
-    # das Kennwort lautet x1Y   şifre: x1Y
+    # (pattern, lowercase hints separated by |, optional prefilter pattern)
     (rf"(?i:(?<![a-z])(?:{_PASSWORDS}){_CLEAR_LINK}){_BEHIND}(?P<secret>{_CODE}){_END}", _PASSWORD_HINTS, ""),
     # the admin password was changed to x1Y   credentials root:x1Y
     (
@@ -45,8 +44,8 @@ SENTENCES: tuple[tuple[str, str, str], ...] = (
     (rf"(?i:(?:log|sign)\s?in)[^/\r\n]{{0,20}}\s/\s(?P<secret>{_NO_NAME}{_CODE}){_END}", "log in|login|sign in", ""),
     # with x1Y as password   x1Y was the password
     (
-        rf"{_BEGIN}(?P<secret>{_NO_NAME}{_CODE})(?i:{_CALLED})",
+        rf"{_BEGIN}(?P<secret>{_NO_NAME}{_CODE})(?i:{_AS_PASSWORD})",
         " password| passphrase| secret| token| key",
-        _CALLED,
+        _AS_PASSWORD,
     ),
 )

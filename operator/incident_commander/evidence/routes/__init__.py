@@ -1,4 +1,4 @@
-"""Routes in the configuration of a gateway: what may be kept of a ConfigMap whose other text nobody needs to see."""
+"""Extract routes from gateway configuration, so that the rest of the ConfigMap can be discarded."""
 
 from __future__ import annotations
 
@@ -9,11 +9,10 @@ from incident_commander.evidence.routes.structure import of_structure
 
 
 def routes(text: str) -> list[str]:
-    """``name NAME``, ``path PATH`` and ``to URL`` in their order; empty when there is no address at all.
+    """Return a configuration's routes as ``name NAME``, ``path PATH`` and ``to URL`` lines; empty without a URL.
 
-    Envoy, Traefik and Kong say apart where a route leads and where that is: their structure is read. What else there
-    is (nginx, HAProxy, Caddy) is read line by line. Of an address that a variable fills, the variable is kept as well:
-    ``to ${ORDERS_URL:http://orders:8080}``.
+    Envoy, Traefik and Kong define routes and upstreams separately, so they are parsed structurally. nginx, HAProxy and
+    Caddy are read line by line. Placeholders are preserved: ``to ${ORDERS_URL:http://orders:8080}``.
     """
     return of_structure(text) or of_lines(resolved(uniform(text)))
 

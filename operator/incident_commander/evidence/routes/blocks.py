@@ -1,6 +1,4 @@
-"""Addresses that a configuration in blocks gives a name first: nginx's upstreams and variables, HAProxy's backends,
-Caddy's matchers.
-"""
+"""Resolve named nginx upstreams and variables, HAProxy backends and Caddy matchers."""
 
 from __future__ import annotations
 
@@ -18,49 +16,49 @@ _INLINE = re.compile(r"path(?:_beg|_dir|_reg)?\s+(?:-i\s+)?\^?(?P<path>/[^\s}]{0
 
 
 def resolved(text: str) -> str:
-    """The same text with addresses in the place of the names that stand for them."""
+    """Return a proxy configuration in nginx syntax, with upstream names replaced by their addresses."""
     if "use_backend" in text:
-        return _haproxy(text)
+        return _convert_haproxy(text)
     if "reverse_proxy" in text:
-        return _caddy(text)
-    return _nginx(text) if "_pass" in text else text
+        return _convert_caddy(text)
+    return _resolve_nginx(text) if "_pass" in text else text
 
 
-def _nginx(text: str) -> str:
+def _resolve_nginx(text: str) -> str:
     servers = {
         block["name"]: server["address"]
         for block in _UPSTREAM.finditer(text)
         if (server := _SERVER.search(block["within"])) is not None
     }
-    values = [(found.start(), found["name"], found["value"]) for found in _SET.finditer(text)]
+    values = [(match.start(), match["name"], match["value"]) for match in _SET.finditer(text)]
 
-    def address(found: re.Match[str]) -> str:
-        name = found["name"]
+    def address(match: re.Match[str]) -> str:
+        name = match["name"]
         if name.startswith("$"):
-            before = [value for at, of, value in values if of == name[1:] and at < found.start()]
+            before = [value for at, variable, value in values if variable == name[1:] and at < match.start()]
             name = before[-1] if before else name
         scheme, _, host = name.rpartition("://")
-        return f"{found['how']}{found['scheme'] or (scheme or 'http') + '://'}{servers.get(host, host)}"
+        return f"{match['how']}{match['scheme'] or (scheme or 'http') + '://'}{servers.get(host, host)}"
 
-    # What a variable was set to stands at its use: at its place it would be a second address.
+    # Drop the `set` directives, or their addresses would be counted twice.
     return _SET.sub("", _PASS.sub(address, text))
 
 
-def _haproxy(text: str) -> str:
-    """As nginx would say it: a path and where it goes."""
-    paths = {found["name"]: found["path"] for found in _ACL.finditer(text)}
+def _convert_haproxy(text: str) -> str:
+    """Convert HAProxy path rules to nginx ``location`` and ``proxy_pass`` directives."""
+    paths = {match["name"]: match["path"] for match in _ACL.finditer(text)}
     servers = {
         block["name"]: member["address"]
         for block in _BACKEND.finditer(text)
         if (member := _MEMBER.search(block["within"])) is not None
     }
-    said = []
+    directives = []
     for use in _USE.finditer(text):
         inline = _INLINE.search(use["when"])
         path = inline["path"] if inline else next((paths[w] for w in use["when"].split() if w in paths), "")
         if path and use["name"] in servers:
-            said.append(f"location {path}\nproxy_pass http://{servers[use['name']]};")
-    return "\n".join(said)
+            directives.append(f"location {path}\nproxy_pass http://{servers[use['name']]};")
+    return "\n".join(directives)
 
 
 _MATCHER = re.compile(r"@(?P<name>[\w-]{1,60})\s+path\s+(?P<path>/\S{0,200})")
@@ -71,21 +69,21 @@ _PROXY = re.compile(
 )
 
 
-def _caddy(text: str) -> str:
-    """As nginx would say it. A path stands in front of the address, or of the block around it.
+def _convert_caddy(text: str) -> str:
+    """Convert Caddy ``reverse_proxy`` rules to nginx directives, using the inline or enclosing path matcher.
 
     https://caddyserver.com/docs/caddyfile/matchers
     """
-    named = {f"@{found['name']}": found["path"] for found in _MATCHER.finditer(text)}
-    around: list[str] = []
-    said = []
+    matchers = {f"@{match['name']}": match["path"] for match in _MATCHER.finditer(text)}
+    enclosing: list[str] = []
+    directives = []
     for line in (raw.strip() for raw in text.splitlines()):
         if (proxy := _PROXY.match(line)) is not None:
-            to = proxy["to"] if proxy["to"] not in (None, "*") else next(filter(None, reversed(around)), "")
+            to = proxy["to"] if proxy["to"] not in (None, "*") else next(filter(None, reversed(enclosing)), "")
             address = f"{proxy['scheme'] or 'http://'}{proxy['host']}{proxy['port'] or ''}"
             address = proxy["host"] if proxy["host"].startswith("$") else address
-            said.append(f"location {named.get(to, to) or '/'}\nproxy_pass {address};")
+            directives.append(f"location {matchers.get(to, to) or '/'}\nproxy_pass {address};")
         handle = _HANDLE.match(line)
-        around += [handle["to"] if handle is not None else ""] * line.endswith("{")
-        del around[len(around) - (line == "}") :]
-    return "\n".join(said)
+        enclosing += [handle["to"] if handle is not None else ""] * line.endswith("{")
+        del enclosing[len(enclosing) - (line == "}") :]
+    return "\n".join(directives)

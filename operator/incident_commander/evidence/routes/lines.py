@@ -1,4 +1,4 @@
-"""Routes as single lines tell them, in whatever language: names, paths and addresses."""
+"""Extract route names, paths and addresses line by line, for any configuration format."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ _TO = re.compile(
     r"(?<![\w@])(?P<v>(?:https?|lb|grpc|h2c|ws)://[a-z0-9][a-z0-9.-]{0,252}(?::\d{2,5})?"
     r"|(?<=_pass )\$\{[A-Z_][A-Z0-9_]{0,100}\})(?![^\s/]*@)"
 )
-"""Of nginx's templates the variable is kept that holds the address."""
-_MOST_LINES, _MOST = 5000, 300
+"""An upstream URL, or the variable that holds it in an nginx template."""
+_MAX_LINES, _MAX_ENTRIES = 5000, 300
 
 
 def of_lines(text: str) -> list[str]:
-    """As ``routes``."""
-    found: list[str] = []
-    for line in text.split("\n", _MOST_LINES)[:_MOST_LINES]:
-        for word, pattern in (("name", _NAME), ("path", _PATH), ("to", _TO)):
-            found += [f"{word} {m['v']}" for m in pattern.finditer(line[:1000])]
-        if len(found) >= _MOST:
+    """Return ``name``, ``path`` and ``to`` entries in file order; empty if there is no upstream address."""
+    entries: list[str] = []
+    for line in text.split("\n", _MAX_LINES)[:_MAX_LINES]:
+        for keyword, pattern in (("name", _NAME), ("path", _PATH), ("to", _TO)):
+            entries += [f"{keyword} {m['v']}" for m in pattern.finditer(line[:1000])]
+        if len(entries) >= _MAX_ENTRIES:
             break
-    return found[:_MOST] if any(entry.startswith("to ") for entry in found) else []
+    return entries[:_MAX_ENTRIES] if any(entry.startswith("to ") for entry in entries) else []

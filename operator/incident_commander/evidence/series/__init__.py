@@ -1,4 +1,4 @@
-"""Time series: what changed, when and by how much; what moved first. No data, no statement. Pure."""
+"""Time series analysis: change points, growth and text plots. Missing data yields no result. Pure."""
 
 from incident_commander.evidence.series.changes import Change, Shape, change_in, changes, moved_first
 from incident_commander.evidence.series.growth import Growth, growths

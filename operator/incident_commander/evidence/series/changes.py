@@ -1,4 +1,4 @@
-"""One lasting change of a series against its own history: a step, or a ramp that goes on."""
+"""Detect a sustained step or ramp in a time series, relative to its own history."""
 
 from __future__ import annotations
 
@@ -18,44 +18,45 @@ from incident_commander.evidence.series.samples import Array, Points, Window, in
 from incident_commander.ports import Query
 
 FALSE_ALARMS = 0.01
-"""At most this share of series that are independent noise may be told to have changed; five times as many of noise
-with a long memory (a random walk does change). ``python -m bench series`` measures it."""
+"""Maximum false positive rate on independent noise; five times higher on autocorrelated noise.
+
+Measured by ``python -m bench series``.
+"""
 MIN_BEFORE = 8
 MIN_AFTER = 3
 _MIN_RAMP = 8
-_MAGNITUDE = 2.0
-"""Noise units below which a change, however certain, is not worth telling."""
-_WANDERS = 10
-"""How much surer a ramp must be than a step: what wanders without a cause looks like one."""
+_MIN_SIGMAS = 2.0
+"""Smallest change reported, in robust standard deviations."""
+_RAMP_STRICTNESS = 10
+"""Factor by which a ramp's p-value must be lower than a step's, since random drift resembles a ramp."""
 _CANDIDATES = 48
-_AWAY = 1.5
-"""In noise of single points."""
+_MIN_DRIFT = 1.5
+"""Minimum distance from start to end for a ramp, in units of point-to-point noise."""
 _STRIDE = 3
-"""Of the places where a ramp may begin, every how many are tried first."""
-_AS_GOOD = 1.06
-"""A ramp may as well have begun where it fits at most so much worse."""
-_FARTHER = 3.0
-"""Times the range of all points before."""
-_CLIMB = 300.0
-"""Seconds: what rates are mostly asked over."""
-_MOST = 2000
-"""Points looked at; of a longer series the latest."""
+"""Stride of the coarse search for a ramp's start."""
+_FIT_TOLERANCE = 1.06
+"""Start points within this factor of the best fit's error are equally plausible."""
+_MIN_JUMP_FACTOR = 3.0
+"""Minimum size of a jump, as a multiple of the range of all earlier points."""
+_RATE_WINDOW_SECONDS = 300.0
+"""The typical ``rate()`` window, over which a step appears as a climb."""
+_MAX_POINTS = 2000
+"""Longer series are reduced to their latest points."""
 
 
 class Shape(enum.StrEnum):
-    """How it changed."""
+    """The shape of a change."""
 
     STEP = "Step"
     RAMP = "Ramp"
-    """It goes on: ``after`` is where it has come to."""
+    """An ongoing trend; ``after`` is the latest fitted value."""
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """``before`` and ``after`` in the series' own units. It began between ``earliest`` and ``latest`` (unix seconds).
+    """A change from ``before`` to ``after`` that started between ``earliest`` and ``latest`` (Unix seconds).
 
-    ``noises``: the change in robust standard deviations of the series itself; infinite where it had no noise at all.
-    ``chance``: probability that noise alone looks like that.
+    ``noises`` is its size in robust standard deviations, infinite for a noiseless series. ``chance`` is the p-value.
     """
 
     shape: Shape
@@ -69,16 +70,16 @@ class Change:
 
     @property
     def difference(self) -> float:
-        """Signed, in the series' units."""
+        """The signed change, in the series' units."""
         return self.after - self.before
 
     @property
     def up(self) -> bool:
-        """The direction."""
+        """Whether the series increased."""
         return self.difference > 0
 
     def words(self, unit: str = "") -> str:
-        """For people and citations."""
+        """Describe the change for reports and citations."""
         moment = datetime.fromtimestamp(self.at, UTC).strftime("%H:%M:%SZ")
         units = "steady before" if math.isinf(self.noises) else f"{self.noises:.0f} times its usual variation"
         verb = "rising" if self.up else "falling"
@@ -87,7 +88,7 @@ class Change:
         return f"{text}{how} {moment} ({self.difference:+.3g}, {units})"
 
     def cited(self, query: Query) -> Citation:
-        """The query, and what was found in its answer."""
+        """Cite the query with a description of this change."""
         return of_metric(query, self.words(query.unit))
 
 
@@ -99,67 +100,69 @@ class _Fit:
 
 
 def changes(points: Points, window: Window | None = None) -> Change | None:
-    """The change that began in ``window`` (default: anywhere) and lasts to the end of the points.
+    """Return the change that started in ``window`` (default: anywhere) and persists to the last point.
 
-    None: nothing changed, or too little is known to tell (fewer than ``MIN_BEFORE`` points before or ``MIN_AFTER``
-    after). Scale and offset of the values do not matter.
+    Returns None if there is none, or it has fewer than ``MIN_BEFORE`` points before or ``MIN_AFTER`` after. The result
+    is independent of scale and offset.
     """
     return change_in(*samples(points), window)
 
 
 def change_in(times: Array, values: Array, window: Window | None = None) -> Change | None:
-    """The same, of what ``samples`` returns."""
+    """Detect a sustained change in time and value arrays, as returned by ``samples``."""
     if window is not None:
         inside = times <= window.end
         times, values = times[inside], values[inside]
-    times, values = times[-_MOST:], values[-_MOST:]
+    times, values = times[-_MAX_POINTS:], values[-_MAX_POINTS:]
     if len(values) < MIN_BEFORE + MIN_AFTER or float(np.ptp(values)) == 0.0:
         return None
-    change = _leap(times, values)
+    change = _find_jump(times, values)
     if change is None:
-        found = [fit for fit in (_step(times, values), _ramp(times, values)) if fit is not None]
-        if not found:
+        fits = [fit for fit in (_fit_step(times, values), _fit_ramp(times, values)) if fit is not None]
+        if not fits:
             return None
-        change = min(found, key=lambda fit: fit.error).change
+        change = min(fits, key=lambda fit: fit.error).change
     return change if window is None or change.latest >= window.start else None
 
 
-def _leap(times: Array, values: Array) -> Change | None:
-    """A step so high that ranks would miss its place: all points since are away from all before, farther than ever.
+def _find_jump(times: Array, values: Array) -> Change | None:
+    """Detect a jump far outside the series' earlier range, which a rank test would locate poorly.
 
-    However long the memory of a series is, it does not go three times as far at once as in all its time before. A rate
-    over minutes needs as long to climb: it counts where it has come to.
+    Even autocorrelated noise does not jump by three times its range. A rate needs its whole window to climb, so its
+    level after that window is also tested.
     """
-    return _leap_within(times, values, 0) or _leap_within(times, values, int(np.searchsorted(times, times[0] + _CLIMB)))
+    return _find_jump_within(times, values, 0) or _find_jump_within(
+        times, values, int(np.searchsorted(times, times[0] + _RATE_WINDOW_SECONDS))
+    )
 
 
-def _leap_within(times: Array, values: Array, climb: int) -> Change | None:
-    """One that has come to its height after so many points."""
-    places = np.arange(max(MIN_BEFORE, climb), len(values) - MIN_AFTER - climb + 1)
-    if not len(places):
+def _find_jump_within(times: Array, values: Array, climb: int) -> Change | None:
+    """Detect a jump that reaches its new level within ``climb`` points."""
+    indexes = np.arange(max(MIN_BEFORE, climb), len(values) - MIN_AFTER - climb + 1)
+    if not len(indexes):
         return None
-    high, low = np.maximum.accumulate(values)[places - 1], np.minimum.accumulate(values)[places - 1]
-    least, most = np.minimum.accumulate(values[::-1])[::-1], np.maximum.accumulate(values[::-1])[::-1]
-    up, down = least[places] > high, most[places] < low
-    gaps = np.where(up, least[places + climb] - high, np.where(down, low - most[places + climb], 0.0))
-    far = np.where(gaps > _FARTHER * (high - low), gaps, 0.0)
+    high, low = np.maximum.accumulate(values)[indexes - 1], np.minimum.accumulate(values)[indexes - 1]
+    suffix_min, suffix_max = np.minimum.accumulate(values[::-1])[::-1], np.maximum.accumulate(values[::-1])[::-1]
+    up, down = suffix_min[indexes] > high, suffix_max[indexes] < low
+    gaps = np.where(up, suffix_min[indexes + climb] - high, np.where(down, low - suffix_max[indexes + climb], 0.0))
+    far = np.where(gaps > _MIN_JUMP_FACTOR * (high - low), gaps, 0.0)
     best = int(np.argmax(far))
     if far[best] <= 0:
         return None
-    split = int(places[best])
+    split = int(indexes[best])
     since = values[split + climb :]
     before, after = median(values[:split]), median(since)
     residuals = np.concatenate([values[:split] - before, since - after])
     chance = significance.of_split(0.0, math.inf, split, len(since), 1.0)
-    # The first points of a climb may as well be the last ones before it, while they go no farther than those.
+    # Early points of the climb that are close to the old range may still precede the change.
     reach = float(np.ptp(values[:split]))
     near = (values[split:] <= high[best] + reach) & (values[split:] >= low[best] - reach)
-    begun = split + int(np.argmin(near[: climb + 1])) if climb else split
-    earliest, latest, noises = float(times[split - 1]), float(times[begun]), _in_noises(after - before, residuals)
+    onset = split + int(np.argmin(near[: climb + 1])) if climb else split
+    earliest, latest, noises = float(times[split - 1]), float(times[onset]), _to_sigmas(after - before, residuals)
     return Change(Shape.STEP, before, after, float(times[split]), earliest, latest, noises, chance)
 
 
-def _step(times: Array, values: Array) -> _Fit | None:
+def _fit_step(times: Array, values: Array) -> _Fit | None:
     first, last = MIN_BEFORE, len(values) - MIN_AFTER
     deficits, z = significance.splits(values, first, last)
     n = len(values)
@@ -167,15 +170,15 @@ def _step(times: Array, values: Array) -> _Fit | None:
     split = first + best
     before, after = median(values[:split]), median(values[split:])
     residuals = np.concatenate([values[:split] - before, values[split:] - after])
-    noises = _in_noises(after - before, residuals)
-    if noises < _MAGNITUDE:
+    noises = _to_sigmas(after - before, residuals)
+    if noises < _MIN_SIGMAS:
         return None
-    one = significance.of_split(float(deficits[best]), float(z[best]), split, n - split, independence(residuals))
-    chance = min(1.0, one * len(z))
+    p_value = significance.of_split(float(deficits[best]), float(z[best]), split, n - split, independence(residuals))
+    chance = min(1.0, p_value * len(z))
     if chance > FALSE_ALARMS:
         return None
     if split == last and abs(values[split] - before) < abs(values[split] - after):
-        return None  # it began later, with too few points to tell
+        return None  # it started later, with too few points to confirm
     near = np.flatnonzero(np.abs(z) >= np.abs(z[best]) - _slack(abs(float(z[best]))))
     near = near[(near >= best - 20) & (near <= best + 20)]
     earliest, latest = float(times[first + int(near[0]) - 1]), float(times[first + int(near[-1])])
@@ -186,77 +189,77 @@ def _step(times: Array, values: Array) -> _Fit | None:
 
 
 def _slack(z: float) -> float:
-    """How much worse a split may be to be as likely the right one: less the clearer the best is."""
+    """Return the z-score margin within which other splits are plausible; smaller for a clearer best split."""
     return min(0.5, 1.0 / z) if z > 0 else 0.0
 
 
-def _ramp(times: Array, values: Array) -> _Fit | None:
+def _fit_ramp(times: Array, values: Array) -> _Fit | None:
     first, last = MIN_BEFORE, len(values) - _MIN_RAMP
-    if last < first or not _went_anywhere(values):
+    if last < first or not _has_drifted(values):
         return None
-    places = sorted({*np.linspace(first, last, min(_CANDIDATES, last - first + 1)).astype(int).tolist()})
-    tried = _hinges(times, values, places[::_STRIDE])
-    # The error changes little from one place to the next: those around the best are enough.
-    best = places.index(min(tried, key=lambda place: tried[place][0]))
-    around = places[max(0, best - _STRIDE) : best + _STRIDE + 1]
-    tried |= _hinges(times, values, [place for place in around if place not in tried])
-    fits = [(tried[place], place) for place in sorted(tried)]
-    (error, level, slope), place = min(fits, key=lambda fit: fit[0][0])
-    residuals = _beside(times, values, place, level, slope)
-    rise = slope * float(times[-1] - times[place - 1])
-    noises = _in_noises(rise, residuals)
-    if noises < 2 * _MAGNITUDE:
+    indexes = sorted({*np.linspace(first, last, min(_CANDIDATES, last - first + 1)).astype(int).tolist()})
+    tried = _fit_hinges(times, values, indexes[::_STRIDE])
+    # The error varies smoothly, so refine only around the best coarse candidate.
+    best = indexes.index(min(tried, key=lambda index: tried[index][0]))
+    around = indexes[max(0, best - _STRIDE) : best + _STRIDE + 1]
+    tried |= _fit_hinges(times, values, [index for index in around if index not in tried])
+    fits = [(tried[index], index) for index in sorted(tried)]
+    (error, level, slope), index = min(fits, key=lambda fit: fit[0][0])
+    residuals = _hinge_residuals(times, values, index, level, slope)
+    rise = slope * float(times[-1] - times[index - 1])
+    noises = _to_sigmas(rise, residuals)
+    if noises < 2 * _MIN_SIGMAS:
         return None
-    chance = min(1.0, significance.of_trend(values[place:], independence(residuals)) * len(places))
-    if chance > FALSE_ALARMS / _WANDERS:
+    chance = min(1.0, significance.of_trend(values[index:], independence(residuals)) * len(indexes))
+    if chance > FALSE_ALARMS / _RAMP_STRICTNESS:
         return None
-    near = [p for (e, *_), p in fits if e <= error * _AS_GOOD]
+    near = [p for (e, *_), p in fits if e <= error * _FIT_TOLERANCE]
     earliest, latest = float(times[near[0] - 1]), float(times[near[-1]])
-    change = Change(Shape.RAMP, level, level + rise, float(times[place - 1]), earliest, latest, noises, chance)
+    change = Change(Shape.RAMP, level, level + rise, float(times[index - 1]), earliest, latest, noises, chance)
     return _Fit(change, error)
 
 
-def _went_anywhere(values: Array) -> bool:
-    """Whether the end is away from the start: most series go nowhere, and need no line to be laid through them.
+def _has_drifted(values: Array) -> bool:
+    """Return True if the series ends far enough from its start to be worth fitting a ramp.
 
-    Measured by what one point differs from the next, which a ramp does not raise. Where a ramp would be worth telling
-    (``2 * _MAGNITUDE``), the last points are at least half of that away.
+    Noise is estimated from successive differences, which a ramp does not inflate. Any reportable ramp ends at least
+    half its minimum size from the start.
     """
     jitter = noise(np.diff(values)) / math.sqrt(2)
-    return abs(median(values[-MIN_AFTER:]) - median(values[:MIN_BEFORE])) >= _AWAY * jitter
+    return abs(median(values[-MIN_AFTER:]) - median(values[:MIN_BEFORE])) >= _MIN_DRIFT * jitter
 
 
-def _hinges(times: Array, values: Array, places: list[int]) -> dict[int, tuple[float, float, float]]:
-    """Flat before each place, and from there a line that begins at the level before: error, level, slope.
+def _fit_hinges(times: Array, values: Array, indexes: list[int]) -> dict[int, tuple[float, float, float]]:
+    """Fit a flat-then-linear model at each index and return its (error, level, slope).
 
-    All places at once, a row for each: one after the other they took most of the time of a diagnosis.
+    Vectorised with one row per index, because a loop would dominate diagnosis time.
     """
-    if not places:
+    if not indexes:
         return {}
-    at = np.array(places)
+    at = np.array(indexes)
     since = np.arange(len(values)) >= at[:, None]
     run = np.where(since, times - times[at - 1][:, None], 1.0)
     level = _medians(np.where(since, np.inf, values), at)
     slope = _medians(np.where(since, (values - level[:, None]) / run, np.inf), len(values) - at)
     line = level[:, None] + np.where(since, slope[:, None] * run, 0.0)
     errors = np.abs(values - line).sum(axis=1)
-    return dict(zip(places, zip(errors.tolist(), level.tolist(), slope.tolist(), strict=True), strict=True))
+    return dict(zip(indexes, zip(errors.tolist(), level.tolist(), slope.tolist(), strict=True), strict=True))
 
 
 def _medians(rows: Array, counts: NDArray[np.int_]) -> Array:
-    """Of each row, of so many of its values: the others are infinite."""
+    """Return the median of each row's ``counts`` finite values. Rows are padded with infinity."""
     ordered, each = np.sort(rows, axis=1), np.arange(len(rows))
-    found: Array = (ordered[each, (counts - 1) // 2] + ordered[each, counts // 2]) / 2
-    return found
+    medians: Array = (ordered[each, (counts - 1) // 2] + ordered[each, counts // 2]) / 2
+    return medians
 
 
-def _beside(times: Array, values: Array, place: int, level: float, slope: float) -> Array:
-    """The residuals of a hinge."""
-    run = times[place:] - times[place - 1]
-    return np.concatenate([values[:place] - level, values[place:] - level - slope * run])
+def _hinge_residuals(times: Array, values: Array, index: int, level: float, slope: float) -> Array:
+    """Return the residuals of a flat-then-linear fit."""
+    run = times[index:] - times[index - 1]
+    return np.concatenate([values[:index] - level, values[index:] - level - slope * run])
 
 
-def _in_noises(difference: float, residuals: Array) -> float:
+def _to_sigmas(difference: float, residuals: Array) -> float:
     scale = noise(residuals)
     if scale == 0.0:
         return math.inf if difference else 0.0
@@ -264,20 +267,19 @@ def _in_noises(difference: float, residuals: Array) -> float:
 
 
 def moved_first(changes: Mapping[str, Change]) -> tuple[tuple[str, ...], ...]:
-    """Names in the order in which their changes began.
+    """Group series names by when their changes started, earliest first.
 
-    Those of one group cannot be told apart: when each began is only known to lie between two samples. Every change of
-    a group certainly began before some change of the next one ends to be possible.
+    A start is only known to lie in an interval, so changes with overlapping intervals share a group.
     """
-    left = dict(changes)
+    remaining = dict(changes)
     groups = []
-    while left:
-        by_then = min(change.latest for change in left.values())
+    while remaining:
+        by_then = min(change.latest for change in remaining.values())
         group = sorted(
-            (name for name, change in left.items() if change.earliest < by_then or change.latest == by_then),
-            key=lambda name: (left[name].at, name),
+            (name for name, change in remaining.items() if change.earliest < by_then or change.latest == by_then),
+            key=lambda name: (remaining[name].at, name),
         )
         groups.append(tuple(group))
         for name in group:
-            del left[name]
+            del remaining[name]
     return tuple(groups)

@@ -1,4 +1,4 @@
-"""A series in one or three lines of text."""
+"""Render time series as text sparklines."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from incident_commander.evidence.series.samples import Array, Points, samples
 
 BLOCKS = "▁▂▃▄▅▆▇█"
 PLAIN = "_.-~=+*#"
-"""The same heights for terminals without Unicode."""
+"""ASCII equivalents of ``BLOCKS``, for terminals without Unicode."""
 _GAP = " "
 
 
 def sparkline(points: Points, *, width: int = 60, ascii_only: bool = False) -> str:
-    """One character for each of ``width`` equal stretches of time: the highest value in it; blank where there is none.
+    """Render the maximum of each of ``width`` time buckets as one character.
 
-    Empty when there are no points.
+    A bucket without samples is blank. An empty series gives an empty string.
     """
     times, values = samples(points)
     if not len(values):
@@ -31,7 +31,7 @@ def sparkline(points: Points, *, width: int = 60, ascii_only: bool = False) -> s
     tops = np.full(width, -np.inf)
     np.maximum.at(tops, columns, values)
     middle = len(marks) // 2
-    # Halves: the range of the values itself may be beyond what a float holds.
+    # Halve first, since high - low can overflow.
     span = high / 2 - low / 2
     heights = (tops / 2 - low / 2) / span if span > 0 else np.where(np.isfinite(tops), middle / len(marks), -np.inf)
     return "".join(
@@ -40,7 +40,7 @@ def sparkline(points: Points, *, width: int = 60, ascii_only: bool = False) -> s
 
 
 def inline(points: Points, *, at: float | None = None, width: int = 24) -> str:
-    """The sparkline for the middle of a sentence, with ``|`` before the column in which ``at`` lies."""
+    """Render a bracketed sparkline for use in a sentence, with ``|`` marking the time ``at``."""
     times, _ = samples(points)
     line = sparkline(points, width=width).rstrip()
     if not line or at is None or not times[0] <= at <= times[-1]:
@@ -50,7 +50,7 @@ def inline(points: Points, *, at: float | None = None, width: int = 24) -> str:
 
 
 def without_plot(text: str) -> str:
-    """A sentence without what ``inline`` put into it, for who has a real plot beside it."""
+    """Remove inline sparklines from a text, for views that draw a full plot."""
     return _INLINE.sub("", text)
 
 
@@ -66,36 +66,36 @@ def plot(
     width: int = 80,
     ascii_only: bool = False,
 ) -> tuple[str, ...]:
-    """The sparkline between its lowest and highest value; under it the times of its ends, and a mark at ``at``.
+    """Render a sparkline with its minimum and maximum, above a time axis with ``^`` at ``at``.
 
-    A third line has ``=`` where something was ``changed``, if anything was in that time. Every line is at most
-    ``width`` characters wide. Empty when there are no points.
+    A third line marks any ``changed`` times in range with ``=``. Lines are at most ``width`` characters. An empty
+    series gives no lines.
     """
     times, values = samples(points)
     if not len(values):
         return ()
     lowest, highest = f"{float(np.min(values)):.3g}", f"{float(np.max(values)):.3g} {unit}".rstrip()
-    room = max(20, min(width - len(lowest) - len(highest) - 2, _steps(times)))
-    line = sparkline(points, width=room, ascii_only=ascii_only)
+    plot_width = max(20, min(width - len(lowest) - len(highest) - 2, _steps(times)))
+    line = sparkline(points, width=plot_width, ascii_only=ascii_only)
     start, end = (datetime.fromtimestamp(float(moment), UTC).strftime("%H:%M:%SZ") for moment in (times[0], times[-1]))
-    below = [" "] * room
-    below[: len(start)] = start
-    below[room - len(end) :] = end
+    axis = [" "] * plot_width
+    axis[: len(start)] = start
+    axis[plot_width - len(end) :] = end
     if at is not None and times[0] <= at <= times[-1]:
-        below[int(_columns(np.array([at]), float(times[0]), float(times[-1]), room)[0])] = "^"
-    drawn = [f"{lowest} {line} {highest}", " " * (len(lowest) + 1) + "".join(below)]
+        axis[int(_columns(np.array([at]), float(times[0]), float(times[-1]), plot_width)[0])] = "^"
+    rows = [f"{lowest} {line} {highest}", " " * (len(lowest) + 1) + "".join(axis)]
     within = np.array([moment for moment in changed if times[0] <= moment <= times[-1]])
     if len(within):
-        columns = set(_columns(within, float(times[0]), float(times[-1]), room).tolist())
-        marks = "".join("=" if column in columns else " " for column in range(room))
-        drawn.append(" " * (len(lowest) + 1) + marks.rstrip() + "  changed")
-    return tuple(one[:width].rstrip() for one in drawn)
+        columns = set(_columns(within, float(times[0]), float(times[-1]), plot_width).tolist())
+        marks = "".join("=" if column in columns else " " for column in range(plot_width))
+        rows.append(" " * (len(lowest) + 1) + marks.rstrip() + "  changed")
+    return tuple(row[:width].rstrip() for row in rows)
 
 
 def _steps(times: Array) -> int:
-    """How many samples there would be without gaps: more columns than that would look like gaps."""
-    usual = float(np.median(np.diff(times))) if len(times) > 1 else 0.0
-    return min(1000, int((times[-1] - times[0]) / usual + 1.5)) if usual > 0 else 1
+    """Return the number of samples expected at the median interval. More columns would look like missing data."""
+    interval = float(np.median(np.diff(times))) if len(times) > 1 else 0.0
+    return min(1000, int((times[-1] - times[0]) / interval + 1.5)) if interval > 0 else 1
 
 
 def _columns(times: Array, start: float, end: float, width: int) -> NDArray[np.int64]:

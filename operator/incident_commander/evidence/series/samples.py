@@ -1,4 +1,4 @@
-"""Points as arrays: in order, finite, one per moment. What is missing is left out, never filled in."""
+"""Convert points to sorted, finite, deduplicated arrays and compute robust statistics. Gaps are never filled."""
 
 from __future__ import annotations
 
@@ -14,44 +14,44 @@ Points = Sequence[tuple[float, float]]
 """(unix seconds, value), as in ``ports.Series.points``."""
 
 SIGMA = 1.4826
-"""From a median absolute deviation to the standard deviation of normal noise."""
+"""Factor from median absolute deviation to standard deviation, for normal noise."""
 
 STALE_SECONDS = 600.0
-"""A series whose last point is older says nothing about now."""
+"""A series whose last sample is older than this is stale."""
 
-_LARGEST = 1e100
-"""No measurement is larger, and the square of nothing smaller overflows."""
-_LATEST = 1e11
+_MAX_VALUE = 1e100
+"""Larger than any real measurement, and small enough to square without overflow."""
+_MAX_TIMESTAMP = 1e11
 """Unix seconds (in the year 5138)."""
 _MILLISECOND = 0.0009
-"""Prometheus tells no two samples of a series apart that are closer."""
+"""Prometheus timestamps have millisecond resolution."""
 
 
 @dataclass(frozen=True, slots=True)
 class Window:
-    """Unix seconds, both inclusive."""
+    """An inclusive time range in Unix seconds."""
 
     start: float
     end: float
 
 
 def samples(points: Points) -> tuple[Array, Array]:
-    """Times and values, in order. What is no measurement is left out; of those in one millisecond the last is kept."""
+    """Return sorted time and value arrays, dropping invalid samples and all but the last in each millisecond."""
     if not points:
         return np.empty(0), np.empty(0)
     pairs = np.asarray(points, dtype=np.float64)
     times, values = pairs[:, 0], pairs[:, 1]
-    sound = (np.abs(values) < _LARGEST) & (np.abs(times) < _LATEST)  # NaN compares as false
-    if sound.all() and (times[1:] - times[:-1] > _MILLISECOND).all():
+    valid = (np.abs(values) < _MAX_VALUE) & (np.abs(times) < _MAX_TIMESTAMP)  # NaN compares as false
+    if valid.all() and (times[1:] - times[:-1] > _MILLISECOND).all():
         return times, values
-    pairs = pairs[sound]
+    pairs = pairs[valid]
     pairs = pairs[np.argsort(pairs[:, 0], kind="stable")]
     last = np.append(np.diff(pairs[:, 0]) > _MILLISECOND, True) if len(pairs) else np.empty(0, dtype=bool)
     return pairs[last, 0], pairs[last, 1]
 
 
 def rates(points: Points) -> list[tuple[float, float]]:
-    """A counter's increase per second, at the end of each interval; intervals with a reset are left out."""
+    """Return a counter's per-second rate at the end of each interval, skipping counter resets."""
     times, values = samples(points)
     rise, seconds = np.diff(values), np.diff(times)
     good = rise >= 0
@@ -59,13 +59,12 @@ def rates(points: Points) -> list[tuple[float, float]]:
 
 
 def joined(lives: Iterable[Points]) -> list[tuple[float, float]]:
-    """The line of one container: each restart begins another series (the label ``id``), which ends the one before.
+    """Merge a container's series across restarts, each of which starts a series with a new ``id`` label.
 
-    The older one may be answered for minutes longer, as Prometheus looks back; and series come in the order of their
-    labels, which is none.
+    Series arrive in arbitrary order and overlap because of Prometheus' lookback, so each is cut where the next starts.
     """
-    found = [samples(points) for points in lives]
-    parts = sorted(((times, values) for times, values in found if len(times)), key=lambda part: float(part[0][0]))
+    arrays = [samples(points) for points in lives]
+    parts = sorted(((times, values) for times, values in arrays if len(times)), key=lambda part: float(part[0][0]))
     ends = [float(times[0]) for times, _ in parts[1:]] + [math.inf]
     return [
         (float(at), float(value))
@@ -76,7 +75,7 @@ def joined(lives: Iterable[Points]) -> list[tuple[float, float]]:
 
 
 def latest(points: Points, now: float, most: int) -> float | None:
-    """The median of the last ``most`` values; None when the series ended ten minutes before ``now`` (unix seconds)."""
+    """Return the median of the last ``most`` values, or None if the series is stale at ``now`` (Unix seconds)."""
     times, values = samples(points)
     if not len(values) or now - float(times[-1]) > STALE_SECONDS:
         return None
@@ -84,12 +83,12 @@ def latest(points: Points, now: float, most: int) -> float | None:
 
 
 def noise(residuals: Array) -> float:
-    """Standard deviation of what is left, robustly: outliers do not raise it."""
+    """Estimate the standard deviation of residuals, robustly against outliers."""
     return SIGMA * median(np.abs(residuals)) if len(residuals) else 0.0
 
 
 def independence(residuals: Array) -> float:
-    """The share of the points that count as independent: 1 for white noise, towards 0 the longer its memory."""
+    """Return the effective sample size ratio: 1 for white noise, approaching 0 as autocorrelation grows."""
     scale = noise(residuals)
     if len(residuals) < 4 or scale == 0.0:
         return 1.0
@@ -97,15 +96,15 @@ def independence(residuals: Array) -> float:
     cut = cut - cut.mean()
     power = float(np.dot(cut, cut))
     lag = float(np.dot(cut[:-1], cut[1:])) / power if power > 0 else 0.0
-    # The estimate is biased towards 0 (Kendall 1954), once for each level that was taken off.
+    # Correct the bias towards 0 (Kendall 1954), once for each fitted level.
     lag = min(0.98, lag + 3 * (1 + lag) / len(residuals))
     if lag < 1 / math.sqrt(len(residuals)):
-        return 1.0  # white noise has as much by chance
+        return 1.0  # consistent with white noise
     return (1 - lag) / (1 + lag)
 
 
 def median(values: Array) -> float:
-    """As numpy's, of at least one finite number: of few its checks take ten times as long as to sort them."""
+    """Return the median of a non-empty finite array; ten times faster than ``np.median`` on small inputs."""
     ordered = values.copy()
     ordered.sort()
     middle = len(ordered) // 2
@@ -113,9 +112,9 @@ def median(values: Array) -> float:
 
 
 def quantiles(values: Array, *shares: float) -> tuple[float, ...]:
-    """As numpy's with linear interpolation, of at least one finite number; sorted once, for the same reason."""
+    """Return linearly interpolated quantiles of a non-empty finite array, without ``np.quantile``'s overhead."""
     ordered = values.copy()
     ordered.sort()
-    places = [share * (len(ordered) - 1) for share in shares]
-    around = [(ordered[math.floor(at)], ordered[math.ceil(at)], at - math.floor(at)) for at in places]
+    positions = [quantile * (len(ordered) - 1) for quantile in shares]
+    around = [(ordered[math.floor(at)], ordered[math.ceil(at)], at - math.floor(at)) for at in positions]
     return tuple(float(low + (high - low) * part) for low, high, part in around)

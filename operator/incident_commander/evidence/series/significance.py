@@ -1,4 +1,4 @@
-"""How likely noise alone looks like that: rank tests, which no outlier and no distribution can fool."""
+"""Rank-based significance tests, which are distribution-free and robust to outliers."""
 
 from __future__ import annotations
 
@@ -9,34 +9,34 @@ import numpy as np
 
 from incident_commander.evidence.series.samples import Array
 
-_DEFICITS = 80
+_MAX_EXACT_U = 80
 
 
-def _partitions() -> list[float]:
-    """How many arrangements of two samples fall short of perfect separation by at most d (an upper bound)."""
-    counts = [1] + [0] * _DEFICITS
-    for part in range(1, _DEFICITS + 1):
-        for total in range(part, _DEFICITS + 1):
+def _count_partitions() -> list[float]:
+    """Return, for each d, an upper bound on the orderings of two samples within d of perfect separation."""
+    counts = [1] + [0] * _MAX_EXACT_U
+    for part in range(1, _MAX_EXACT_U + 1):
+        for total in range(part, _MAX_EXACT_U + 1):
             counts[total] += counts[total - part]
     return [float(ways) for ways in np.cumsum(counts)]
 
 
-_ARRANGEMENTS = _partitions()
+_ARRANGEMENTS = _count_partitions()
 
 
 def ranks(values: Array) -> tuple[Array, Array]:
-    """Ranks from 1, equal values sharing their mean rank; and how many values there are of each that differs."""
+    """Return 1-based ranks, averaged over ties, and the size of each tie group."""
     order = np.argsort(values, kind="stable")
     ordered = values[order]
-    begins = np.flatnonzero(np.concatenate([[True], ordered[1:] != ordered[:-1]]))
-    counts = np.diff(begins, append=len(values))
-    found = np.empty(len(values))
-    found[order] = np.repeat(begins + (counts + 1) / 2, counts)
-    return found, counts.astype(np.float64)
+    starts = np.flatnonzero(np.concatenate([[True], ordered[1:] != ordered[:-1]]))
+    counts = np.diff(starts, append=len(values))
+    ranked = np.empty(len(values))
+    ranked[order] = np.repeat(starts + (counts + 1) / 2, counts)
+    return ranked, counts.astype(np.float64)
 
 
 def splits(values: Array, first: int, last: int) -> tuple[Array, Array]:
-    """Mann-Whitney U, as its distance from perfect separation, and z, for the splits before ``first`` ... ``last``."""
+    """Return Mann-Whitney U (distance from perfect separation) and z for each split from ``first`` to ``last``."""
     n = len(values)
     ranked, counts = ranks(values)
     before = np.arange(first, last + 1)
@@ -48,50 +48,50 @@ def splits(values: Array, first: int, last: int) -> tuple[Array, Array]:
 
 
 def of_split(deficit: float, z: float, before: int, after: int, share: float) -> float:
-    """Probability of so good a split at one place, when ``share`` of the points are independent."""
+    """Return the p-value of one split. ``share`` is the effective sample size ratio."""
     normal = math.erfc(abs(z) * math.sqrt(share) / math.sqrt(2))
-    place = math.ceil(deficit)
-    if place > _DEFICITS:
+    index = math.ceil(deficit)
+    if index > _MAX_EXACT_U:
         return normal
-    one, two = before * share, after * share
-    ways = math.lgamma(one + two + 1) - math.lgamma(one + 1) - math.lgamma(two + 1)
-    return min(normal, 2 * _ARRANGEMENTS[place] * math.exp(-ways))
+    n_before, n_after = before * share, after * share
+    ways = math.lgamma(n_before + n_after + 1) - math.lgamma(n_before + 1) - math.lgamma(n_after + 1)
+    return min(normal, 2 * _ARRANGEMENTS[index] * math.exp(-ways))
 
 
 def likeliest(deficits: Array, z: Array, first: int, points: int) -> int:
-    """The place of the split that noise alone is least likely to bring; the first one is before point ``first``.
+    """Return the index of the most significant split, where index 0 splits before point ``first``.
 
-    The one with the smallest ``of_split`` of independent points, found without asking for each.
+    Finds the smallest p-value for independent points without computing each one.
     """
     strongest = int(np.argmax(np.abs(z)))
-    near = np.flatnonzero(deficits <= _DEFICITS)
+    near = np.flatnonzero(deficits <= _MAX_EXACT_U)
     if not len(near):
         return strongest
     before = first + near
     logs = _log_factorials(points)
     ways = logs[points] - logs[before] - logs[points - before]
-    chances = np.log(_ARRANGEMENTS_OF[np.ceil(deficits[near]).astype(int)]) - ways
-    equal = near[chances <= chances.min() + _SAME]
+    chances = np.log(_ARRANGEMENT_ARRAY[np.ceil(deficits[near]).astype(int)]) - ways
+    equal = near[chances <= chances.min() + _EPSILON]
     exact = int(equal[np.argmax(np.abs(z[equal]))])
-    one, other = (
-        of_split(float(deficits[place]), float(z[place]), first + place, points - first - place, 1.0)
-        for place in (strongest, exact)
+    p_strongest, p_exact = (
+        of_split(float(deficits[index]), float(z[index]), first + index, points - first - index, 1.0)
+        for index in (strongest, exact)
     )
-    return strongest if one <= other else exact
+    return strongest if p_strongest <= p_exact else exact
 
 
-_ARRANGEMENTS_OF = np.asarray(_ARRANGEMENTS)
-_SAME = 1e-9
-"""Logarithms that differ by less are those of the same chance."""
+_ARRANGEMENT_ARRAY = np.asarray(_ARRANGEMENTS)
+_EPSILON = 1e-9
+"""Log-probabilities closer than this are treated as equal."""
 
 
 @functools.cache
-def _log_factorials(most: int) -> Array:
-    return np.concatenate([[0.0], np.cumsum(np.log(np.arange(1, most + 1)))])
+def _log_factorials(n: int) -> Array:
+    return np.concatenate([[0.0], np.cumsum(np.log(np.arange(1, n + 1)))])
 
 
 def of_trend(values: Array, share: float) -> float:
-    """Mann-Kendall: probability of so steady a rise or fall."""
+    """Return the Mann-Kendall p-value for a monotonic trend. ``share`` is the effective sample size ratio."""
     n = len(values)
     later, earlier = values[None, :], values[:, None]
     steady = np.count_nonzero(np.triu(later > earlier)) - np.count_nonzero(np.triu(later < earlier))

@@ -1,9 +1,8 @@
-"""What programs log, by what it means: one file of phrases per system. To add one see docs/developing.md.
+"""Log patterns by category, with one TOML file per system.
 
-A file holds lists of phrases, each under its meaning: ``ReadOnly = ['not primary', 'NotWritablePrimary']``. Where a
-phrase tells of a state that lasts, though it is logged once, the phrase that ends the state stands beside it:
-``{ phrase = 'alarm set', until = 'alarm cleared' }``. ``name`` is how people call the system, ``hints`` are texts in
-lower case of which one stands in most lines about it.
+Each key is a category: ``ReadOnly = ['not primary', 'NotWritablePrimary']``. A persistent state that is logged only
+once also names the pattern that clears it: ``{ phrase = 'alarm set', until = 'alarm cleared' }``. ``name`` is the
+system's display name, and ``hints`` are lowercase substrings that identify lines about it.
 """
 
 from __future__ import annotations
@@ -17,39 +16,41 @@ from typing import Any
 from incident_commander.evidence.logs.matcher import Phrases
 
 FOLDER = Path(__file__).parent
-_OF_SYSTEM = ("name", "hints")
+_METADATA_KEYS = ("name", "hints")
 
 Entry = tuple[str, str]
-"""A phrase, and the one that ends the state that it tells of; empty where none does."""
+"""A pattern, and the pattern that clears its state (empty if there is none)."""
 
 
 @cache
 def files() -> Mapping[str, dict[str, Any]]:
-    """What each file holds, by its name without the ending."""
+    """Load the lexicon files, keyed by file stem."""
     return {path.stem: tomllib.loads(path.read_text(encoding="utf-8")) for path in sorted(FOLDER.glob("*.toml"))}
 
 
 @cache
 def entries() -> Mapping[str, Mapping[str, list[Entry]]]:
-    """By meaning and system (the name of the file)."""
-    found: dict[str, dict[str, list[Entry]]] = {}
+    """Return the entries, keyed by category and then by system (file stem)."""
+    by_category: dict[str, dict[str, list[Entry]]] = {}
     for system, file in files().items():
-        for meaning, told in file.items():
-            if meaning not in _OF_SYSTEM:
-                both = [(one, "") if isinstance(one, str) else (one["phrase"], one["until"]) for one in told]
-                found.setdefault(meaning, {})[system] = both
-    return found
+        for category, items in file.items():
+            if category not in _METADATA_KEYS:
+                pairs = [(item, "") if isinstance(item, str) else (item["phrase"], item["until"]) for item in items]
+                by_category.setdefault(category, {})[system] = pairs
+    return by_category
 
 
 @cache
 def systems() -> Mapping[str, tuple[str, list[str]]]:
-    """The systems that have a name, by their file: it, and texts that tell of them."""
+    """Return the display name and hints of each named system, keyed by file stem."""
     return {system: (file["name"], file["hints"]) for system, file in files().items() if "name" in file}
 
 
 def phrases(*meanings: str) -> Phrases:
-    """All that have one of the meanings, of every system."""
+    """Return the patterns of all systems in the given categories."""
     known = entries()
     if unknown := set(meanings) - known.keys():
-        raise KeyError(f"no phrase means {', '.join(sorted(unknown))}; {FOLDER} has {', '.join(sorted(known))}")
-    return Phrases(phrase for meaning in meanings for told in known[meaning].values() for phrase, _ in told)
+        raise KeyError(
+            f"unknown log pattern category {', '.join(sorted(unknown))}; {FOLDER} has {', '.join(sorted(known))}"
+        )
+    return Phrases(phrase for meaning in meanings for pairs in known[meaning].values() for phrase, _ in pairs)
