@@ -1,1 +1,1 @@
-"""What was measured, by whatever name exporters give it, and what moved. For analysers, ``symptoms`` and the report."""
+"""Normalise exporter metrics and detect changes in them, for analysers, ``symptoms`` and the report."""

@@ -1,4 +1,4 @@
-"""How long workloads wait for whom they call, by the timers of their own clients."""
+"""Detect increased latency of outbound calls from client-side duration metrics."""
 
 from __future__ import annotations
 
@@ -19,17 +19,17 @@ from incident_commander.ports import Series
 
 _TIMER = re.compile(r"duration|seconds|latency|_time", re.IGNORECASE)
 _PART = re.compile(r"(?P<base>\w+)_(?P<part>sum|count)")
-_ASKING = re.compile(r"client|outbound|egress|external", re.IGNORECASE)
-"""Names of timers of who asks; who answers has his own, with his own address on them. A mesh tells both by labels."""
+_CLIENT_METRIC = re.compile(r"client|outbound|egress|external", re.IGNORECASE)
+"""Client-side metric names. Server-side metrics carry the server's own address; meshes use labels instead."""
 _PEERS = ("server_address", "client_name", "clientName", "net_peer_name", "http_host", "host", "peer")
-_OF_MESH = ("destination_service", "destination_service_name")
-_CONTROL = re.compile(r"^(?:rest_client|etcd|apiserver|kubelet|prometheus)_")
-"""Clients of the control plane measure nobody's application."""
+_MESH_PEERS = ("destination_service", "destination_service_name")
+_CONTROL_PLANE = re.compile(r"^(?:rest_client|etcd|apiserver|kubelet|prometheus)_")
+"""Control plane client metrics, which do not measure application calls."""
 
 
 @dataclass(frozen=True, slots=True)
 class Wait:
-    """``caller`` (a reference) waits longer than before for ``host``: milliseconds for one answer."""
+    """An increase in the latency from ``caller`` (a reference) to ``host``, in milliseconds per request."""
 
     caller: str
     host: str
@@ -40,54 +40,54 @@ class Wait:
 
 @once
 def longer_waits(case: Case) -> Iterator[Wait]:
-    """Those whose waiting rose, and has not gone back."""
-    grown: dict[_Key, dict[str, dict[float, float]]] = {}
+    """Yield the outbound calls whose latency has increased and not recovered."""
+    totals: dict[_Key, dict[str, dict[float, float]]] = {}
     sources: dict[_Key, tuple[str, Series]] = {}
     for name, group in counters(case).items():
-        for one in group:
-            metric = metric_of(name, one)
+        for series in group:
+            metric = metric_of(name, series)
             timed = _TIMER.search(metric) is not None and not metric.endswith("_bucket")
-            if not timed or (asked := _asked(case, metric, one.labels)) is None:
+            if not timed or (call := _identify_call(case, metric, series.labels)) is None:
                 continue
             timer = _PART.fullmatch(metric)
             if timer is None:
-                yield from _wait((name, *asked), list(one.points), name, one)
+                yield from _detect_increase((name, *call), list(series.points), name, series)
                 continue
-            key = timer["base"], *asked
-            part = grown.setdefault(key, {}).setdefault(timer["part"], {})
-            for at, rate in rates(one.points):
+            key = timer["base"], *call
+            part = totals.setdefault(key, {}).setdefault(timer["part"], {})
+            for at, rate in rates(series.points):
                 part[at] = part.get(at, 0.0) + rate
             if timer["part"] == "sum":
-                sources.setdefault(key, (name, one))
-    for key, parts in grown.items():
+                sources.setdefault(key, (name, series))
+    for key, parts in totals.items():
         if key in sources:
             points = ratio(sorted(parts.get("sum", {}).items()), sorted(parts.get("count", {}).items()))
-            yield from _wait(key, points, *sources[key])
+            yield from _detect_increase(key, points, *sources[key])
 
 
 _Key = tuple[str, str, str]
-"""The metric, who waits, and for whom."""
+"""The metric, caller and destination host."""
 
 
-def _asked(case: Case, metric: str, labels: Labels) -> tuple[str, str] | None:
-    """Who asks, by his reference, and the host that he asks; None where the series is about something else."""
-    if _CONTROL.match(metric):
+def _identify_call(case: Case, metric: str, labels: Labels) -> tuple[str, str] | None:
+    """Return the caller's reference and the destination host, or None if the series is not a client metric."""
+    if _CONTROL_PLANE.match(metric):
         return None
     if caller := labels.get("source_workload"):
-        place = labels.get("source_workload_namespace", "")
-        host = next((labels[key] for key in _OF_MESH if labels.get(key)), "")
-        ref = subjects_of(case).of({"workload": caller, "namespace": place})
+        namespace = labels.get("source_workload_namespace", "")
+        host = next((labels[key] for key in _MESH_PEERS if labels.get(key)), "")
+        ref = subjects_of(case).of({"workload": caller, "namespace": namespace})
     else:
-        host = next((labels[key] for key in _PEERS if labels.get(key)), "") if _ASKING.search(metric) else ""
+        host = next((labels[key] for key in _PEERS if labels.get(key)), "") if _CLIENT_METRIC.search(metric) else ""
         ref = subjects_of(case).of(labels) if host else ""
     return (ref, host) if ref and host else None
 
 
-def _wait(key: _Key, points: Points, name: str, source: Series) -> Iterator[Wait]:
+def _detect_increase(key: _Key, points: Points, name: str, source: Series) -> Iterator[Wait]:
     metric, ref, host = key
     change = changes(points)
     if change is not None and change.up:
         unit = milliseconds(metric) or 1.0
         before, after = change.before * unit, change.after * unit
-        shown = f"{before:.4g} ms before, {after:.4g} ms since for an answer of {host}"
+        shown = f"{before:.4g} ms before, {after:.4g} ms since per request to {host}"
         yield Wait(ref, host, before, after, citing.of_series(name, source, shown))

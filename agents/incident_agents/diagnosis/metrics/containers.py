@@ -1,4 +1,4 @@
-"""What was measured of containers: as it was asked for or recorded, else made of cAdvisor's counters."""
+"""Container CPU metrics from live queries, recorded series or raw cAdvisor counters."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from incident_commander.ports import Query, Series
 
 @dataclass(frozen=True, slots=True)
 class _Recipe:
-    """How recording rules call it, and the counters that it is made of: what grows, by which other one."""
+    """The sources of a metric: a recording rule pattern, or numerator (``part``) and denominator counters."""
 
     rule: re.Pattern[str]
     part: str
@@ -38,13 +38,13 @@ _Container = tuple[str, str]
 
 
 def of_containers(case: Case, name: str) -> Measured | None:
-    """``container_cpu_throttled_ratio`` (0 to 1) or ``container_cpu_usage`` (cores), labelled by pod and container."""
-    asked = case.evidence.metrics.get(name)
-    return asked if asked is not None else _recorded(case, name)
+    """Return ``container_cpu_throttled_ratio`` (0 to 1) or ``container_cpu_usage`` (cores) by pod and container."""
+    queried = case.evidence.metrics.get(name)
+    return queried if queried is not None else _derive_from_recording(case, name)
 
 
 @once
-def _recorded(case: Case, name: str) -> Measured | None:
+def _derive_from_recording(case: Case, name: str) -> Measured | None:
     recorded = counters(case)
     if recorded.get(name):
         return Measured(Query(name, name), tuple(recorded[name]))
@@ -52,22 +52,30 @@ def _recorded(case: Case, name: str) -> Measured | None:
     for rule, group in recorded.items():
         if recipe.rule.search(rule):
             return Measured(Query(rule, rule), tuple(group))
-    source, part = _grown(recorded, recipe.part)
-    whole = _grown(recorded, recipe.whole)[1]
-    made = {of: ratio(points, whole.get(of, ())) if recipe.whole else points for of, points in part.items()}
-    series = tuple(Series({"pod": pod, "container": own}, tuple(points)) for (pod, own), points in made.items())
+    source, part = _compute_rates(recorded, recipe.part)
+    whole = _compute_rates(recorded, recipe.whole)[1]
+    derived = {key: ratio(points, whole.get(key, ())) if recipe.whole else points for key, points in part.items()}
+    series = tuple(
+        Series({"pod": pod, "container": container}, tuple(points)) for (pod, container), points in derived.items()
+    )
     return Measured(Query(source, recipe.part), series) if series else None
 
 
-def _grown(
+def _compute_rates(
     recorded: Mapping[str, Sequence[Series]], metric: str
 ) -> tuple[str, dict[_Container, list[tuple[float, float]]]]:
-    """Where a counter was recorded, and what it grows by per second, by pod and container."""
-    found: dict[_Container, list[tuple[float, float]]] = {}
+    """Return the name a counter was recorded under, and its per-second rate by pod and container."""
+    by_container: dict[_Container, list[tuple[float, float]]] = {}
     source = ""
     for name, group in recorded.items():
-        for one in group:
-            if metric and metric_of(name, one) == metric and one.labels.get("container", "POD") not in ("", "POD"):
+        for series in group:
+            if (
+                metric
+                and metric_of(name, series) == metric
+                and series.labels.get("container", "POD") not in ("", "POD")
+            ):
                 source = name
-                found.setdefault((one.labels.get("pod", ""), one.labels["container"]), []).extend(rates(one.points))
-    return source, found
+                by_container.setdefault((series.labels.get("pod", ""), series.labels["container"]), []).extend(
+                    rates(series.points)
+                )
+    return source, by_container

@@ -1,4 +1,4 @@
-"""What a series or an alert is about, by the words of its name."""
+"""Classify a metric or alert by keywords in its name."""
 
 from __future__ import annotations
 
@@ -8,16 +8,16 @@ from collections.abc import Iterable
 
 
 class Measure(enum.StrEnum):
-    """What is measured. In brackets the unit where figures of several sources are compared."""
+    """The quantity that a metric measures. Members note the unit that sources are normalised to."""
 
     CPU = "CPU"
-    """Cores of a workload, per cent of a node."""
+    """Cores for a workload, percent for a node."""
     THROTTLING = "Throttling"
     MEMORY = "Memory"
     LATENCY = "Latency"
     """Milliseconds."""
     ROUND_TRIP = "RoundTrip"
-    """Milliseconds that packets or a connection take, without what an application does."""
+    """Network round-trip time in milliseconds, excluding application processing."""
     REQUESTS = "Requests"
     ERRORS = "Errors"
     SUCCESS = "Success"
@@ -25,20 +25,20 @@ class Measure(enum.StrEnum):
     LOSS = "Loss"
     PACKETS = "Packets"
     DISK = "Disk"
-    """How busy a disk is."""
+    """Disk utilisation."""
     DISK_TRAFFIC = "DiskTraffic"
-    """Bytes and operations: much of it is no trouble for a disk that can do more."""
+    """Disk bytes and operations. High throughput alone does not imply saturation."""
     BACKLOG = "Backlog"
-    """Messages that wait in a queue, or that a consumer group is behind."""
+    """Queue depth or consumer group lag, in messages."""
     REPLICATION_LAG = "ReplicationLag"
     """Seconds."""
     EVICTIONS = "Evictions"
-    """Entries that a cache throws away per second to make room."""
+    """Cache evictions per second."""
     COLLECTING = "Collecting"
-    """The share of time in which a program does nothing but free memory, 0 to 1."""
+    """Fraction of time spent in garbage collection, 0 to 1."""
 
 
-_WORDS: tuple[tuple[Measure, re.Pattern[str]], ...] = tuple(
+_NAME_PATTERNS: tuple[tuple[Measure, re.Pattern[str]], ...] = tuple(
     (measure, re.compile(pattern, re.IGNORECASE))
     for measure, pattern in (
         (Measure.REPLICATION_LAG, r"repl(?:ication|ica)?_?lag|seconds_behind_(?:master|source)|slave_lag"),
@@ -66,17 +66,17 @@ _WORDS: tuple[tuple[Measure, re.Pattern[str]], ...] = tuple(
         (Measure.MEMORY, r"mem(?:ory)?(?:_|\b|$)|working_set|rss"),
     )
 )
-_NOT_USE = re.compile(
+_IGNORED_NAME = re.compile(
     r"limit|max_tx_duration|(?:job|task|batch)_\w*duration|gc_\w*(?:count|max)(?:_|$)|request(?:s|ed)?_(?:cpu|mem)|allocatable|capacity|quota|Mem(?:Available|Free|Total)|mem(?:ory)?_(?:free|total)",
     re.IGNORECASE,
 )
 
 
 def measure_of(words: str) -> Measure | None:
-    """None: neither use nor a symptom."""
-    if _NOT_USE.search(words):
+    """Classify a metric or alert name. Return None if it indicates neither resource usage nor a symptom."""
+    if _IGNORED_NAME.search(words):
         return None
-    return next((measure for measure, pattern in _WORDS if pattern.search(words)), None)
+    return next((measure for measure, pattern in _NAME_PATTERNS if pattern.search(words)), None)
 
 
 _UNITS = (
@@ -88,20 +88,20 @@ _UNITS = (
 
 
 def milliseconds(name: str) -> float | None:
-    """How many milliseconds the unit in the name of a metric is; None when the name has no unit of time."""
+    """Return the factor from the time unit in a metric's name to milliseconds, or None if it has no such unit."""
     return next((factor for pattern, factor in _UNITS if pattern.search(name)), None)
 
 
 _SHARE = re.compile(r"ratio|fraction|share|utili[sz]ation|usage|busy|load|rate", re.IGNORECASE)
-_WHOLE = re.compile(r"percent|pct|cores|millicores", re.IGNORECASE)
+_NON_RATIO_UNIT = re.compile(r"percent|pct|cores|millicores", re.IGNORECASE)
 
 
 def is_share(name: str, points: Iterable[tuple[float, float]]) -> bool:
-    """Whether a series of a node's use is a share of the whole (1 is all): by its name, and it never says more."""
+    """Return True if a node utilisation series is a 0 to 1 ratio, judging by its name and values."""
     values = [value for _, value in points]
-    named = _SHARE.search(name) is not None and _WHOLE.search(name) is None
-    return named and max(values, default=0.0) <= _ROUNDED and min(values, default=0.0) >= 0
+    named = _SHARE.search(name) is not None and _NON_RATIO_UNIT.search(name) is None
+    return named and max(values, default=0.0) <= _MAX_RATIO and min(values, default=0.0) >= 0
 
 
-_ROUNDED = 1.05
-"""Rates of counters that were scraped a little late say slightly more than all."""
+_MAX_RATIO = 1.05
+"""Scrape jitter can push a ratio derived from counters slightly above 1."""

@@ -1,4 +1,4 @@
-"""Whom a series or an alert is about, by its labels."""
+"""Resolve the labels of a series or alert to the workload or node that it describes."""
 
 from __future__ import annotations
 
@@ -47,18 +47,20 @@ PLACE_LABELS = (
 )
 
 _GROUPS = ("consumergroup", "consumer_group", "group_id")
-"""Kafka's consumer groups, which people call after whom they are of."""
+"""Kafka consumer group labels. Groups are usually named after the consuming workload."""
 
-_OF_YACE, _CAPITAL = "dimension_", re.compile(r"(?<=[a-z])([A-Z])")
-"""CloudWatch's PodName is dimension_PodName by one of its exporters, and pod_name by the other:
-https://github.com/prometheus-community/yet-another-cloudwatch-exporter"""
+_YACE_PREFIX, _CAPITAL = "dimension_", re.compile(r"(?<=[a-z])([A-Z])")
+"""YACE exports CloudWatch's PodName as dimension_PodName, whereas cloudwatch_exporter uses pod_name.
 
-_OF_NODES = re.compile(r"node[-_]?exporter")
-"""What it exports is not about itself."""
+https://github.com/prometheus-community/yet-another-cloudwatch-exporter
+"""
+
+_NODE_EXPORTER = re.compile(r"node[-_]?exporter")
+"""node_exporter's series describe the node, not the exporter's pod."""
 
 
 class Subjects:
-    """From labels to a workload or a node."""
+    """A resolver from metric labels to a workload or node."""
 
     def __init__(self, case: Case) -> None:
         self._case = case
@@ -67,10 +69,10 @@ class Subjects:
             for address in fields.items(node, "status", "addresses"):
                 self._nodes.setdefault(fields.text(address, "address"), f"Node/{fields.name(node)}")
         self._workloads: dict[tuple[str, str], str] = {}
-        self._places = {
+        self._exporter_nodes = {
             fields.name(p): f"Node/{fields.text(p, 'spec', 'nodeName')}"
             for w in case.workloads
-            if _OF_NODES.search(w.ref)
+            if _NODE_EXPORTER.search(w.ref)
             for p in w.pods
         }
         for workload in case.workloads:
@@ -78,8 +80,8 @@ class Subjects:
             for pod in workload.pods:
                 self._workloads.setdefault((workload.namespace, fields.name(pod)), workload.ref)
         for service in case.evidence.of(kinds.SERVICE):
-            if (behind := behind_service(case, service)) is not None:
-                self._workloads.setdefault((fields.namespace(service), fields.name(service)), behind.ref)
+            if (backend := behind_service(case, service)) is not None:
+                self._workloads.setdefault((fields.namespace(service), fields.name(service)), backend.ref)
         self._instances = {
             name: w.ref
             for w in case.workloads
@@ -92,51 +94,58 @@ class Subjects:
             self._by_name.setdefault(name, ref)
 
     def of(self, labels: Mapping[str, str]) -> str:
-        """The reference, or the empty string."""
-        if any(key.startswith(_OF_YACE) for key in labels):
-            labels = {_CAPITAL.sub(r"_\1", key.removeprefix(_OF_YACE)).lower(): text for key, text in labels.items()}
-        place = next((labels[key] for key in PLACE_LABELS if labels.get(key)), "")
-        if consumer := self._consumer(next((labels[key] for key in _GROUPS if labels.get(key)), "")):
+        """Return the reference of the workload or node that the labels identify, or an empty string."""
+        if any(key.startswith(_YACE_PREFIX) for key in labels):
+            labels = {
+                _CAPITAL.sub(r"_\1", key.removeprefix(_YACE_PREFIX)).lower(): text for key, text in labels.items()
+            }
+        namespace = next((labels[key] for key in PLACE_LABELS if labels.get(key)), "")
+        if consumer := self._resolve_consumer(next((labels[key] for key in _GROUPS if labels.get(key)), "")):
             return consumer
         for key in WORKLOAD_LABELS:
             name = labels.get(key, "")
             if name:
                 name = name.rsplit("/", 1)[-1]  # OpenTelemetry's job: NAMESPACE/SERVICE
-                found = self._workloads.get((place, name)) or self._by_name.get(name)
-                if found is not None:
-                    return (self._node(labels) or found) if _OF_NODES.search(found) else found
+                ref = self._workloads.get((namespace, name)) or self._by_name.get(name)
+                if ref is not None:
+                    return (self._resolve_node(labels) or ref) if _NODE_EXPORTER.search(ref) else ref
         scraped = self._instances.get(labels.get("instance", "").rsplit(":", 1)[0], "")
-        return self._node(labels) or self._replaced(labels, place) or scraped or self._probed(labels, place)
+        return (
+            self._resolve_node(labels)
+            or self._resolve_deleted_pod(labels, namespace)
+            or scraped
+            or self._resolve_probe_target(labels, namespace)
+        )
 
-    def _replaced(self, labels: Mapping[str, str], place: str) -> str:
-        """Whose pod it was that is gone, by its name."""
-        owners = (self._workloads.get((place, name), "") for _, name in suggested_owners(pod_of(labels)))
+    def _resolve_deleted_pod(self, labels: Mapping[str, str], namespace: str) -> str:
+        """Infer the workload of a deleted pod from the pod's name."""
+        owners = (self._workloads.get((namespace, name), "") for _, name in suggested_owners(pod_of(labels)))
         return next(filter(None, owners), "")
 
-    def _consumer(self, group: str) -> str:
-        """The workload that a consumer group is named after; what exports the figure is not meant."""
+    def _resolve_consumer(self, group: str) -> str:
+        """Return the workload that a consumer group is named after, or an empty string."""
         if not group or group in self._by_name:
             return self._by_name.get(group, "")
         within = [name for name in self._by_name if re.search(rf"\b{re.escape(name)}\b", group)]
         return self._by_name[max(within, key=len)] if within else ""
 
-    def _node(self, labels: Mapping[str, str]) -> str:
+    def _resolve_node(self, labels: Mapping[str, str]) -> str:
         for key in NODE_LABELS:
             name = labels.get(key, "").rsplit(":", 1)[0]
             if name in self._nodes:
                 return self._nodes[name]
-        return self._places.get(pod_of(labels), "")
+        return self._exporter_nodes.get(pod_of(labels), "")
 
-    def _probed(self, labels: Mapping[str, str], place: str) -> str:
-        """Whom somebody asked from outside, as the blackbox exporter does: its address is all that is told."""
+    def _resolve_probe_target(self, labels: Mapping[str, str], namespace: str) -> str:
+        """Return the workload behind a probed address, as reported by the blackbox exporter."""
         for key in ("target", "instance"):
             for address in in_value(labels.get(key, "")):
-                if (behind := behind_service(self._case, self._case.service_at(address, place))) is not None:
-                    return behind.ref
+                if (backend := behind_service(self._case, self._case.service_at(address, namespace))) is not None:
+                    return backend.ref
         return ""
 
 
 @once
 def subjects_of(case: Case) -> Subjects:
-    """Those of a case, which are made once."""
+    """Return the case's cached label resolver."""
     return Subjects(case)

@@ -1,4 +1,4 @@
-"""How full the volume of a claim is: as it was asked for, as somebody recorded it, or as ``df`` printed it."""
+"""PVC usage from live queries, recorded series or ``df`` output."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _NAMES = {
     BYTES: (("used", "used_bytes"), ("capacity", "capacity_bytes"), ("available_bytes",)),
     INODES: (("inodes_used",), ("inodes",), ("inodes_free",)),
 }
-"""What is used, what there is, and what is left: the ends of the names of our queries and of the kubelet's metrics."""
+"""Query and kubelet metric name suffixes for used, total and free capacity."""
 _VOLUME = re.compile(r"(?:kubelet_)?volume_(?:stats_)?(?P<what>\w+)")
 _HEAD = re.compile(r"^Filesystem\s.*\bMounted on")
 _ROW = re.compile(r"\s(?P<share>\d{1,3})%\s+(?P<path>/\S*)\s*$")
@@ -29,7 +29,7 @@ _Cite = Callable[[str], Citation]
 
 @dataclass(frozen=True, slots=True)
 class Fill:
-    """The used share of ``what``. Not ``measured``: ``what`` is who says that it fills."""
+    """The used ratio of ``what`` (bytes or inodes). If not ``measured``, ``what`` names the reporting source."""
 
     ratio: float
     cited: Citation
@@ -38,57 +38,61 @@ class Fill:
 
     @property
     def words(self) -> str:
-        """How full it is, as far as that is known."""
-        return f": {self.ratio:.0%} of {self.what}" if self.measured else f", says {self.what}"
+        """A message suffix with the usage, or with its source if it was not measured."""
+        return f": {self.ratio:.0%} of {self.what}" if self.measured else f", according to {self.what}"
 
 
 def fills(case: Case, claim: Object, paths: Collection[str]) -> list[Fill]:
-    """Of bytes and of inodes, as far as each is known. ``paths``: where pods have the volume."""
-    found = {one.what: one for one in (*_printed(case, claim, paths), *_measured(case, claim))}
-    return list(found.values())
+    """Return a PVC's byte and inode usage, where known. ``paths`` are its mount paths in pods."""
+    by_resource = {fill.what: fill for fill in (*_usage_from_df(case, claim, paths), *_usage_from_metrics(case, claim))}
+    return list(by_resource.values())
 
 
-def _measured(case: Case, claim: Object) -> Iterator[Fill]:
+def _usage_from_metrics(case: Case, claim: Object) -> Iterator[Fill]:
     name = fields.name(claim)
-    known = _figures(case).get(("", name), {}) | _figures(case).get((fields.namespace(claim), name), {})
+    stats = _latest_stats(case).get(("", name), {}) | _latest_stats(case).get((fields.namespace(claim), name), {})
     for what, names in _NAMES.items():
-        used, whole, left = (next((known[one] for one in alike if one in known), None) for alike in names)
-        if whole is None and used is not None and left is not None:
-            whole = used[0] + left[0], left[1]
-        if used is None and whole is not None and left is not None:
-            used = whole[0] - left[0], left[1]
-        if used is not None and whole is not None and whole[0] > 0:
+        used, total, free = (
+            next((stats[suffix] for suffix in suffixes if suffix in stats), None) for suffixes in names
+        )
+        if total is None and used is not None and free is not None:
+            total = used[0] + free[0], free[1]
+        if used is None and total is not None and free is not None:
+            used = total[0] - free[0], free[1]
+        if used is not None and total is not None and total[0] > 0:
             unit = what.removeprefix("its ")
-            yield Fill(used[0] / whole[0], used[1](f"{used[0]:.0f} of {whole[0]:.0f} {unit} ({name})"), what)
-    if (share := known.get("inodes_ratio")) is not None:
-        yield Fill(share[0], share[1](f"{share[0]:.3f} ({name})"), INODES)
+            yield Fill(used[0] / total[0], used[1](f"{used[0]:.0f} of {total[0]:.0f} {unit} ({name})"), what)
+    if (ratio := stats.get("inodes_ratio")) is not None:
+        yield Fill(ratio[0], ratio[1](f"{ratio[0]:.3f} ({name})"), INODES)
 
 
 @once
-def _figures(case: Case) -> dict[tuple[str, str], dict[str, tuple[float, _Cite]]]:
-    """The last ones, by namespace and claim: those before may be of the time before it was grown or cleared."""
-    found: dict[tuple[str, str], dict[str, tuple[float, _Cite]]] = {}
+def _latest_stats(case: Case) -> dict[tuple[str, str], dict[str, tuple[float, _Cite]]]:
+    """Return the latest volume stats by namespace and PVC. Older samples may predate an expansion or cleanup."""
+    stats: dict[tuple[str, str], dict[str, tuple[float, _Cite]]] = {}
     for name, series, cite in _series(case):
-        named, claim = _VOLUME.fullmatch(name), series.labels.get("persistentvolumeclaim")
-        if named is not None and claim and (value := latest(series.points, case.now.timestamp(), 1)) is not None:
-            found.setdefault((series.labels.get("namespace", ""), claim), {})[named["what"]] = value, cite
-    return found
+        match, claim = _VOLUME.fullmatch(name), series.labels.get("persistentvolumeclaim")
+        if match is not None and claim and (value := latest(series.points, case.now.timestamp(), 1)) is not None:
+            stats.setdefault((series.labels.get("namespace", ""), claim), {})[match["what"]] = value, cite
+    return stats
 
 
 def _series(case: Case) -> Iterator[tuple[str, Series, _Cite]]:
     for file, group in case.evidence.series.items():
-        yield from ((one.labels.get("__name__") or file, one, partial(citing.of_series, file, one)) for one in group)
+        yield from (
+            (series.labels.get("__name__") or file, series, partial(citing.of_series, file, series)) for series in group
+        )
     for key, measured in case.evidence.metrics.items():
-        yield from ((key, one, partial(citing.of_metric, measured.query)) for one in measured.series)
+        yield from ((key, series, partial(citing.of_metric, measured.query)) for series in measured.series)
 
 
-def _printed(case: Case, claim: Object, paths: Collection[str]) -> Iterator[Fill]:
-    """A row is the claim's by the name of its volume, or by a path at which no other claim is known to be."""
+def _usage_from_df(case: Case, claim: Object, paths: Collection[str]) -> Iterator[Fill]:
+    """Parse a PVC's usage from ``df`` output, matching rows by volume name or unambiguous mount path."""
     volume = fields.text(claim, "spec", "volumeName")
     for note in case.evidence.notes:
-        what = ""
+        resource = ""
         for line in note.lines:
             if _HEAD.match(line):
-                what = INODES if "IUse" in line or "Inodes" in line else BYTES
-            elif what and (row := _ROW.search(line)) and ((volume and volume in line) or row["path"] in paths):
-                yield Fill(int(row["share"]) / 100, citing.of_note(note, line), what)
+                resource = INODES if "IUse" in line or "Inodes" in line else BYTES
+            elif resource and (row := _ROW.search(line)) and ((volume and volume in line) or row["path"] in paths):
+                yield Fill(int(row["share"]) / 100, citing.of_note(note, line), resource)

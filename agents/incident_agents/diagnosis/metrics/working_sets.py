@@ -1,4 +1,4 @@
-"""What was measured of a container's memory: as it was asked for, else as somebody recorded it."""
+"""Container memory usage from live queries or recorded series."""
 
 from __future__ import annotations
 
@@ -18,23 +18,23 @@ from incident_commander.evidence.series import Points, joined, latest, samples
 from incident_commander.ports import Object, Series
 
 Cite = Callable[[str], Citation]
-"""Makes a citation of a series, with the words given."""
+"""A function that cites a series with the given description."""
 
-_RECORDED = (
+_MEMORY_METRICS = (
     "container_memory_working_set_bytes",
     "k8s_pod_memory_working_set_bytes",
     "container_memory_usage_bytes",
     "process_resident_memory_bytes",
 )
-"""cAdvisor's, OpenTelemetry's, cAdvisor's with the page cache, and what client libraries say of their own process."""
-_PART = re.compile(r"heap|jvm|pool|buffer|cache|swap|^go_|gc_|percent|ratio|util|virtual", re.IGNORECASE)
-"""Of names that tell a part of a process's memory, or a share."""
-_LEAST, _OVER = 1024 * 1024, 1.3
-"""Bytes that any program takes, and how many times its limit a working set may be told to be."""
+"""Memory metrics from cAdvisor, OpenTelemetry, cAdvisor including page cache, and client libraries."""
+_PARTIAL_METRIC = re.compile(r"heap|jvm|pool|buffer|cache|swap|^go_|gc_|percent|ratio|util|virtual", re.IGNORECASE)
+"""Names of metrics that are ratios or cover only part of a process's memory."""
+_MIN_BYTES, _MAX_LIMIT_FACTOR = 1024 * 1024, 1.3
+"""The plausible range of a working set: a minimum in bytes, and a maximum multiple of the memory limit."""
 
 
 def working_set(case: Case, workload: Workload, pod: Object, container: str) -> tuple[Points, Cite | None]:
-    """The container's memory in bytes, and how to cite it; () and None when nobody measured it until now."""
+    """Return a container's memory series in bytes and a citation builder, or ((), None) without recent data."""
     measured = case.evidence.metrics.get("container_memory_working_set")
     if measured is not None:
         points = joined(
@@ -44,15 +44,21 @@ def working_set(case: Case, workload: Workload, pod: Object, container: str) -> 
         )
         if latest(points, case.now.timestamp(), 1) is not None:
             return points, partial(citing.of_metric, measured.query)
-    alone = len(fields.items(pod, "spec", "containers")) == 1
-    for name, series in _recorded(case):
+    single_container = len(fields.items(pod, "spec", "containers")) == 1
+    for name, series in _find_memory_series(case):
         labels = series.labels
-        own = labels.get("container") or labels.get("k8s_container_name") or (container if alone else "")
-        here = pod_of(labels)
-        if (here, own) == (fields.name(pod), container) and latest(series.points, case.now.timestamp(), 1) is not None:
+        container_name = (
+            labels.get("container") or labels.get("k8s_container_name") or (container if single_container else "")
+        )
+        pod_name = pod_of(labels)
+        if (pod_name, container_name) == (fields.name(pod), container) and latest(
+            series.points, case.now.timestamp(), 1
+        ) is not None:
             return list(series.points), partial(citing.of_series, name, series)
-    if alone and len(workload.living) == 1:
-        return _of_workload(case, workload, fields.quantity(fields.items(pod, "spec", "containers")[0], *_LIMIT))
+    if single_container and len(workload.living) == 1:
+        return _find_workload_series(
+            case, workload, fields.quantity(fields.items(pod, "spec", "containers")[0], *_LIMIT)
+        )
     return (), None
 
 
@@ -60,35 +66,35 @@ _LIMIT = ("resources", "limits", "memory")
 
 
 @once
-def _recorded(case: Case) -> Iterator[tuple[str, Series]]:
-    """Series of memory in a recording, those that the kernel's count is nearest to first.
+def _find_memory_series(case: Case) -> Iterator[tuple[str, Series]]:
+    """Yield recorded memory series, starting with those closest to the kernel's accounting.
 
-    Rules and saved queries hold the metric in their names (``level:metric:operations`` by Prometheus' convention).
+    Names match by substring, since recording rules embed the metric (``level:metric:operations``).
     """
-    all_ = [(name, plausible(s)) for name, group in case.evidence.series.items() for s in group]
-    for wanted in _RECORDED:
-        yield from ((name, s) for name, s in all_ if wanted in metric_of(name, s).replace(".", "_"))
+    candidates = [(name, plausible(s)) for name, group in case.evidence.series.items() for s in group]
+    for wanted in _MEMORY_METRICS:
+        yield from ((name, s) for name, s in candidates if wanted in metric_of(name, s).replace(".", "_"))
 
 
-def _of_workload(case: Case, workload: Workload, limit: object) -> tuple[Points, Cite | None]:
-    """What a recording tells of the workload as a whole: with one container it is that container's."""
-    for name, series in _by_workload(case).get(workload.ref, ()):
+def _find_workload_series(case: Case, workload: Workload, limit: object) -> tuple[Points, Cite | None]:
+    """Return a workload-level memory series, for a workload with a single container."""
+    for name, series in _index_by_workload(case).get(workload.ref, ()):
         values = samples(series.points)[1]
         highest = float(values.max()) if len(values) else 0.0
-        fits = _LEAST <= highest <= _OVER * float(str(limit or "inf"))
+        fits = _MIN_BYTES <= highest <= _MAX_LIMIT_FACTOR * float(str(limit or "inf"))
         if fits and latest(series.points, case.now.timestamp(), 1) is not None:
             return list(series.points), partial(citing.of_series, name, series)
     return (), None
 
 
 @once
-def _by_workload(case: Case) -> dict[str, list[tuple[str, Series]]]:
+def _index_by_workload(case: Case) -> dict[str, list[tuple[str, Series]]]:
     subjects = subjects_of(case)
-    found: dict[str, list[tuple[str, Series]]] = {}
+    index: dict[str, list[tuple[str, Series]]] = {}
     for name, group in case.evidence.series.items():
-        if measure_of(name) is not Measure.MEMORY or _PART.search(name):
+        if measure_of(name) is not Measure.MEMORY or _PARTIAL_METRIC.search(name):
             continue
         for series in group:
             if not pod_of(series.labels) and (ref := subjects.of(series.labels)):
-                found.setdefault(ref, []).append((name, plausible(series)))
-    return found
+                index.setdefault(ref, []).append((name, plausible(series)))
+    return index

@@ -1,1 +1,1 @@
-"""Who belongs to whom, who calls whom, and by which address. For analysers, ``metrics`` and ``symptoms``."""
+"""Ownership, call and address relations between workloads, for analysers, ``metrics`` and ``symptoms``."""

@@ -1,4 +1,4 @@
-"""What callers call a Service: the words of the settings that hold its address, whatever its own name is."""
+"""Derive a Service's aliases from the names of the settings that hold its address."""
 
 from __future__ import annotations
 
@@ -14,28 +14,32 @@ OF_ADDRESSES = frozenset(
     | {"grpc", "rpc", "tcp", "connection", "string", "domain", "location", "hostname", "path", "dsn"}
     | {"baseurl", "baseuri", "default", "primary", "main", "prod", "production", "staging", "dev", "test", "k8s"}
 )
-"""Words that every address may have."""
+"""Generic words in address setting names, which identify no particular Service."""
 
 
 @once
 def hosts_by_word(case: Case, place: str) -> dict[str, set[str]]:
-    """The hosts in all settings of a namespace whose names have a word."""
-    found: dict[str, set[str]] = {}
-    for caller, said, host in _told(case):
-        for word in said if caller.namespace == place else ():
-            found.setdefault(word, set()).add(host)
-    return found
+    """Map each word in a namespace's address setting names to the hosts in those settings."""
+    index: dict[str, set[str]] = {}
+    for caller, keywords, host in _list_named_hosts(case):
+        for word in keywords if caller.namespace == place else ():
+            index.setdefault(word, set()).add(host)
+    return index
 
 
 def alias(case: Case, said: frozenset[str], unless: Workload) -> str:
-    """The first label of the only host that others than a workload call by one of the words; or the empty string."""
-    told = [(own & said - OF_ADDRESSES, host.split(".")[0]) for caller, own, host in _told(case) if caller != unless]
-    hosts = {host for own, host in told if own}
+    """Return the short hostname that other workloads configure under any keyword in ``said``, if it is unique."""
+    matches = [
+        (keywords & said - OF_ADDRESSES, host.split(".")[0])
+        for caller, keywords, host in _list_named_hosts(case)
+        if caller != unless
+    ]
+    hosts = {host for keywords, host in matches if keywords}
     return next(iter(hosts)) if len(hosts) == 1 else ""
 
 
 @once
-def _told(case: Case) -> Iterator[tuple[Workload, frozenset[str], str]]:
+def _list_named_hosts(case: Case) -> Iterator[tuple[Workload, frozenset[str], str]]:
     for workload in case.workloads:
         for setting in settings(case, workload):
             if setting.sure:

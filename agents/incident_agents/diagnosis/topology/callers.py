@@ -1,4 +1,4 @@
-"""Who talks to which Service: by what logs complain about, and by what the environment names."""
+"""Find the Services that a workload calls, from its configuration and logged connection errors."""
 
 from __future__ import annotations
 
@@ -14,24 +14,26 @@ from incident_commander.ports import Object
 
 
 def complaints(case: Case, service: Object) -> list[tuple[Workload, Citation]]:
-    """Who complains about a Service (other than the pods behind it), and in what words."""
-    about = case.complaints_about.get(reference(service), ())
-    return [(workload, citing.of_log(said.log, said.line)) for workload, said in about]
+    """Return the clients that log connection errors for a Service, with citations. Its own pods are excluded."""
+    errors = case.complaints_about.get(reference(service), ())
+    return [(workload, citing.of_log(error.log, error.line)) for workload, error in errors]
 
 
 def asked_port(said: Complaint) -> int | None:
-    """The port of the Service that was asked; at the address of a pod it is the pod's own."""
+    """Return the Service port in a connection error; None for an IP address, where it may be a pod's port."""
     return None if is_ip(said.address.host) else said.address.port
 
 
 def known_services(case: Case, workload: Workload) -> dict[str, Object]:
-    """Services that the configuration or the log of a workload names, by the Service's reference."""
-    said = (case.service_at(complaint.address, workload.namespace) for complaint in case.complaints[workload.ref])
-    return configured(case, workload) | {reference(service): service for service in said if service is not None}
+    """Return the Services in a workload's configuration or logs, keyed by reference."""
+    logged = (case.service_at(error.address, workload.namespace) for error in case.complaints[workload.ref])
+    return configured(case, workload) | {reference(service): service for service in logged if service is not None}
 
 
 def configured(case: Case, workload: Workload) -> dict[str, Object]:
-    """Services that the configuration of a workload names, or that its volumes are on, by the Service's reference."""
+    """Return the Services in a workload's configuration or that serve its volumes, keyed by reference."""
     addresses = (*(setting.address for setting in settings(case, workload)), *scripted(case, workload))
-    found = (case.service_at(address, workload.namespace) for address in addresses)
-    return {reference(service): service for service in (*found, *file_servers(case, workload)) if service is not None}
+    services = (case.service_at(address, workload.namespace) for address in addresses)
+    return {
+        reference(service): service for service in (*services, *file_servers(case, workload)) if service is not None
+    }

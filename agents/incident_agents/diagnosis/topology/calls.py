@@ -1,4 +1,4 @@
-"""Who calls whom: from configuration, from complaints, and from a saved list of dependencies."""
+"""Build the workload call graph from configuration, logged errors and saved dependency lists."""
 
 from __future__ import annotations
 
@@ -20,29 +20,29 @@ _CALLERS = re.compile(r"called by[^:]*: *(?P<names>[a-z0-9][-a-z0-9., ]{0,1000})
 
 @once
 def calls(case: Case) -> dict[str, frozenset[str]]:
-    """For each workload (by its reference) the workloads that it calls."""
-    found: dict[str, set[str]] = {w.ref: set() for w in case.workloads}
+    """Map each workload's reference to the workloads that it calls."""
+    callees: dict[str, set[str]] = {w.ref: set() for w in case.workloads}
     for workload in case.workloads:
-        behind = (behind_service(case, service) for service in known_services(case, workload).values())
-        found[workload.ref] |= {other.ref for other in behind if other is not None and other is not workload}
-    for caller, called in (*_listed(case), *_seen(case)):
-        if caller in found and called in found and caller != called:
-            found[caller].add(called)
-    return {ref: frozenset(called) for ref, called in found.items()}
+        backends = (behind_service(case, service) for service in known_services(case, workload).values())
+        callees[workload.ref] |= {other.ref for other in backends if other is not None and other is not workload}
+    for caller, called in (*_parse_noted_calls(case), *_list_graph_calls(case)):
+        if caller in callees and called in callees and caller != called:
+            callees[caller].add(called)
+    return {ref: frozenset(called) for ref, called in callees.items()}
 
 
-def _seen(case: Case) -> Iterator[tuple[str, str]]:
-    """Calls of the topology's graph: by addresses in the environment and in logs, by pairs of labels in metrics."""
+def _list_graph_calls(case: Case) -> Iterator[tuple[str, str]]:
+    """Yield (caller, callee) for each call edge in the evidence graph."""
     by_ref = {reference(s): s for s in case.evidence.of(kinds.SERVICE)}
     for edge in graph.calls(case.evidence, case.topology):
-        if (behind := behind_service(case, by_ref.get(edge.target))) is not None:
-            yield edge.source, behind.ref
+        if (backend := behind_service(case, by_ref.get(edge.target))) is not None:
+            yield edge.source, backend.ref
 
 
-def _listed(case: Case) -> list[tuple[str, str]]:
-    """Lines such as "Service: cart" and "Called by: web, checkout"."""
+def _parse_noted_calls(case: Case) -> list[tuple[str, str]]:
+    """Parse (caller, callee) pairs from notes with lines such as "Service: cart" and "Called by: web"."""
     refs = {w.name: w.ref for w in case.workloads}
-    found: list[tuple[str, str]] = []
+    pairs: list[tuple[str, str]] = []
     for note in case.evidence.notes:
         called = ""
         for line in note.lines[:2000]:
@@ -50,25 +50,25 @@ def _listed(case: Case) -> list[tuple[str, str]]:
                 called = refs.get(service["name"], "")
             elif called and (callers := _CALLERS.search(line)) is not None:
                 names = (n.strip() for n in callers["names"].split(","))
-                found += [(refs[n], called) for n in names if n in refs]
-    return found
+                pairs += [(refs[n], called) for n in names if n in refs]
+    return pairs
 
 
 def above(called: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
-    """Everybody who calls it, directly or through others."""
-    return reached(ref, lambda here: {caller for caller, others in called.items() if here in others})
+    """Return the direct and transitive callers of a workload."""
+    return reached(ref, lambda node: {caller for caller, others in called.items() if node in others})
 
 
 def below(called: dict[str, frozenset[str]], ref: str) -> frozenset[str]:
-    """Everybody whom it calls, directly or through others."""
-    return reached(ref, lambda here: called.get(here, frozenset()))
+    """Return the direct and transitive dependencies of a workload."""
+    return reached(ref, lambda node: called.get(node, frozenset()))
 
 
 def reached(start: _T, next_to: Callable[[_T], Iterable[_T]]) -> frozenset[_T]:
-    """All that can be reached in steps, but for the start."""
-    found, todo = {start}, [start]
+    """Return all graph nodes reachable from ``start``, excluding ``start``."""
+    visited, todo = {start}, [start]
     while todo:
-        fresh = {*next_to(todo.pop())} - found
-        found |= fresh
+        fresh = {*next_to(todo.pop())} - visited
+        visited |= fresh
         todo += fresh
-    return frozenset(found - {start})
+    return frozenset(visited - {start})

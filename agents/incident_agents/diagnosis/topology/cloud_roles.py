@@ -1,4 +1,4 @@
-"""Pods that should be somebody at their cloud, and are not: a webhook gives them their role when they are made."""
+"""Detect pods that lack the cloud identity that an admission webhook should have injected."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.ports import Object
 
-_GIVEN = {
+_INJECTED_VARIABLES = {
     # https://github.com/aws/amazon-eks-pod-identity-webhook
     "eks.amazonaws.com/role-arn": (("AWS_ROLE_ARN", "AWS_CONTAINER_CREDENTIALS_FULL_URI"), "pod-identity-webhook"),
     # https://azure.github.io/azure-workload-identity/docs/topics/service-account-labels-and-annotations.html
     "azure.workload.identity/client-id": (("AZURE_FEDERATED_TOKEN_FILE",), "azure-wi-webhook"),
 }
-"""By annotation of a ServiceAccount: variables of which its pods get one, and the webhook that sets them."""
+"""By ServiceAccount annotation: the variables of which a pod should have one, and the injecting webhook."""
 
 
 @dataclass(frozen=True, slots=True)
 class WithoutRole:
-    """``words`` go on after a semicolon."""
+    """A missing cloud identity. ``words`` is a clause to append to a summary."""
 
     words: str
     remedy: str
@@ -30,24 +30,24 @@ class WithoutRole:
 
 
 def without_role(case: Case, workload: Workload, pod: Object) -> WithoutRole | None:
-    """Whether a pod lacks what its ServiceAccount promises; it then acts as its node, or as nobody."""
-    place, name = fields.namespace(pod), fields.text(pod, "spec", "serviceAccountName") or "default"
-    account = case.find(kinds.SERVICE_ACCOUNT, place, name)
-    marks = fields.strings(account, "metadata", "annotations") if account is not None else {}
-    for mark, (variables, webhook) in _GIVEN.items():
-        if account is None or mark not in marks or _has(pod, variables):
+    """Detect a pod without its ServiceAccount's cloud role. It then uses the node's identity, or none."""
+    namespace, name = fields.namespace(pod), fields.text(pod, "spec", "serviceAccountName") or "default"
+    account = case.find(kinds.SERVICE_ACCOUNT, namespace, name)
+    metadata = fields.strings(account, "metadata", "annotations") if account is not None else {}
+    for annotation, (variables, webhook) in _INJECTED_VARIABLES.items():
+        if account is None or annotation not in metadata or _has_any_variable(pod, variables):
             continue
-        lacking = sum(not _has(one, variables) for one in workload.living)
+        lacking = sum(not _has_any_variable(member, variables) for member in workload.living)
         return WithoutRole(
-            f"{lacking} of {len(workload.living)} pods were made without the role of ServiceAccount {name}, which "
-            f"{webhook} should have given them",
-            f"See why {webhook} does not answer (the API server's log; its caBundle after a new certificate authority),"
-            f" then: kubectl rollout restart {workload.kind}/{workload.name} -n {place}",
+            f"{lacking} of {len(workload.living)} pods were created without the role of ServiceAccount {name}, which "
+            f"{webhook} should have injected",
+            f"Check why {webhook} is not responding (API server log; its caBundle after a CA rotation), then: "
+            f"kubectl rollout restart {workload.kind}/{workload.name} -n {namespace}",
             citing.of_object(account, "metadata.annotations"),
         )
     return None
 
 
-def _has(pod: Object, variables: tuple[str, ...]) -> bool:
+def _has_any_variable(pod: Object, variables: tuple[str, ...]) -> bool:
     containers = fields.items(pod, "spec", "containers")
-    return any(fields.text(one, "name") in variables for c in containers for one in fields.items(c, "env"))
+    return any(fields.text(entry, "name") in variables for c in containers for entry in fields.items(c, "env"))

@@ -6,12 +6,12 @@ from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.workload import Workload
 
 NAMES = ("kube-dns", "coredns")
-"""What every distribution calls it, by name or label ``k8s-app``."""
+"""The name or ``k8s-app`` label of cluster DNS in all distributions."""
 
 
 @once
 def cluster_dns(case: Case) -> Workload | None:
-    """None where it was not seen."""
+    """Return the cluster DNS Deployment, or None if it is not in the evidence."""
     for workload in (w for w in case.workloads if w.kind == "Deployment"):
         named = workload.namespace == "kube-system" and workload.name in NAMES
         if named or workload.labels.get("k8s-app") in NAMES:

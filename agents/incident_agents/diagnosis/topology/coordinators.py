@@ -1,4 +1,4 @@
-"""Who keeps what the members of a cluster agreed on: ZooKeeper, ClickHouse Keeper, etcd, Consul."""
+"""Coordination services: ZooKeeper, ClickHouse Keeper, etcd and Consul."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ _NAMES = re.compile(r"zookeeper|keeper|(?<![a-z])etcd|consul")
 
 
 def forgetful(case: Case, member: Workload) -> Workload | None:
-    """The one beside a member that keeps nothing beyond its pods: it has no volume of its own."""
-    beside = (w for w in case.workloads if w.namespace == member.namespace and w is not member and w.living)
-    found = (w for w in beside if _NAMES.search(title(case, w)) is not None)
-    return next((w for w in found if not any(map(claims_of, w.living))), None)
+    """Return a coordination service in the member's namespace that has no persistent storage, or None."""
+    others = (w for w in case.workloads if w.namespace == member.namespace and w is not member and w.living)
+    coordinators = (w for w in others if _NAMES.search(title(case, w)) is not None)
+    return next((w for w in coordinators if not any(map(claims_of, w.living))), None)

@@ -12,44 +12,44 @@ from incident_commander.ports import Object
 
 
 def ready(case: Case, service: Object) -> int | None:
-    """How many ready addresses it has; None when neither was read."""
+    """Count a Service's ready endpoints. Return None if neither EndpointSlices nor Endpoints were read."""
     if _slices(case, service) or all_read(case.evidence, kinds.ENDPOINT_SLICE, fields.namespace(service)):
         return ready_endpoints(service, {kinds.ENDPOINT_SLICE.resource: _slices(case, service)})
-    found = case.find(kinds.ENDPOINTS, fields.namespace(service), fields.name(service))
-    if found is not None or all_read(case.evidence, kinds.ENDPOINTS, fields.namespace(service)):
-        return sum(len(fields.items(part, "addresses")) for part in fields.items(found, "subsets"))
+    endpoints = case.find(kinds.ENDPOINTS, fields.namespace(service), fields.name(service))
+    if endpoints is not None or all_read(case.evidence, kinds.ENDPOINTS, fields.namespace(service)):
+        return sum(len(fields.items(part, "addresses")) for part in fields.items(endpoints, "subsets"))
     return None
 
 
 def cited(case: Case, service: Object) -> list[Citation]:
-    """The addresses and ports as they stand there."""
+    """Cite a Service's endpoint addresses and ports."""
     if parts := _slices(case, service):
         return [citing.of_object(parts[0], field) for field in ("endpoints", "ports")]
-    found = case.find(kinds.ENDPOINTS, fields.namespace(service), fields.name(service))
-    return [citing.of_object(found, "subsets")] if found is not None else []
+    endpoints = case.find(kinds.ENDPOINTS, fields.namespace(service), fields.name(service))
+    return [citing.of_object(endpoints, "subsets")] if endpoints is not None else []
 
 
 def resolved(case: Case, service: Object, port: str) -> bool:
-    """Whether Kubernetes has found a number in ready pods for a port of the Service, by the port's own name.
+    """Return True if the named Service port has a port number in the endpoints.
 
-    It leaves out a port whose target no container has:
+    Kubernetes omits a port whose named ``targetPort`` no container declares:
     https://kubernetes.io/docs/concepts/services-networking/service/#field-spec-ports
     """
     parts = [(fields.items(part, "endpoints"), part) for part in _slices(case, service)]
-    found = case.find(kinds.ENDPOINTS, fields.namespace(service), fields.name(service))
-    parts += [(fields.items(part, "addresses"), part) for part in fields.items(found, "subsets")]
-    known = [p for addresses, part in parts if addresses for p in fields.items(part, "ports") if p.get("port")]
-    names = {fields.text(p, "name") for p in known}
-    return port in names or names == {""}  # tables of kubectl leave the names out
+    endpoints = case.find(kinds.ENDPOINTS, fields.namespace(service), fields.name(service))
+    parts += [(fields.items(part, "addresses"), part) for part in fields.items(endpoints, "subsets")]
+    ports = [p for addresses, part in parts if addresses for p in fields.items(part, "ports") if p.get("port")]
+    names = {fields.text(p, "name") for p in ports}
+    return port in names or names == {""}  # kubectl tables omit port names
 
 
 def _slices(case: Case, service: Object) -> list[Object]:
-    return _by_service(case).get((fields.namespace(service), fields.name(service)), [])
+    return _index_slices(case).get((fields.namespace(service), fields.name(service)), [])
 
 
 @once
-def _by_service(case: Case) -> dict[tuple[str, str], list[Object]]:
-    """The EndpointSlices of each Service, by its namespace and name."""
+def _index_slices(case: Case) -> dict[tuple[str, str], list[Object]]:
+    """Group EndpointSlices by their Service's namespace and name."""
     label = ("metadata", "labels", "kubernetes.io/service-name")
     return grouped(
         case.evidence.of(kinds.ENDPOINT_SLICE), lambda part: (fields.namespace(part), fields.text(part, *label))

@@ -1,4 +1,4 @@
-"""What lies outside of the cluster: hosts that logs name, and how calls to them fail."""
+"""Identify external hosts in logs and classify failed calls to them."""
 
 from __future__ import annotations
 
@@ -15,26 +15,26 @@ from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.logs.transcript import LATELY
 
-_GENERIC = frozenset({"com", "net", "org", "io", "dev", "ai", "app", "co", "cloud", "eu", "example", "gov", "edu"})
-_INSIDE = frozenset({"svc", "local", "localdomain", "localhost", "cluster", "consul", "test", "pod", "arpa"})
+_PUBLIC_TLDS = frozenset({"com", "net", "org", "io", "dev", "ai", "app", "co", "cloud", "eu", "example", "gov", "edu"})
+_INTERNAL_LABELS = frozenset({"svc", "local", "localdomain", "localhost", "cluster", "consul", "test", "pod", "arpa"})
 _NODES = ("compute.internal", "ec2.internal", "c.internal")
-_TOP = re.compile(r"[a-z]{2,12}|xn--[a-z0-9-]{2,59}")
-_READ_MORE = re.compile(
+_TLD = re.compile(r"[a-z]{2,12}|xn--[a-z0-9-]{2,59}")
+_DOCUMENTATION_LINK = re.compile(
     r"\b(?:see|visit|refer(?: to)?|read|docs?|documentation|more (?:info(?:rmation)?|details|help)|help)\b:?"
     r"(?: (?:at|the|also|on|docs?|documentation|here|for))*:? *\(?https?://\S+"
 )
 _UPSTREAM = re.compile(r"upstream: \"(?P<url>[^\"]{1,300})\"")
-"""nginx tells the host that it was asked for as well: its own."""
+"""The upstream in an nginx error. The ``host`` field in the same line is nginx's own."""
 OUTBOUND = re.compile(r"outbound\|(?P<port>\d{1,5})\|[^|]*\|(?P<host>[a-zA-Z0-9.-]{1,253})")
-"""Envoy's name of whom it passes a request on to, where Istio configures it."""
+"""The name of an outbound Envoy cluster in Istio."""
 _CLIENT = re.compile(
     r"\b(?:client|from|peer|by|remote(?:[_ -]?(?:addr|ip))?|(?:x-)?forwarded-for|ip)[\"']?[=: ]+[\"'\[(]?"
     r"\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?"
 )
-"""Who asks, not who is asked; like the one above for lines in lower case."""
-_SERVED = re.compile(r"\"(?:GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS) \S{0,2000} HTTP/[\d.]+\" \d{3}\b")
+"""A client address in a lowercased line, which is not a call destination."""
+_ACCESS_LOG = re.compile(r"\"(?:GET|POST|PUT|PATCH|DELETE|HEAD|OPTIONS) \S{0,2000} HTTP/[\d.]+\" \d{3}\b")
 TELEMETRY = phrases("Telemetry")
-"""Whoever cannot report on himself still serves."""
+"""Telemetry export errors, which do not affect serving."""
 
 
 class Failing(enum.StrEnum):
@@ -49,11 +49,11 @@ class Failing(enum.StrEnum):
 
     @property
     def slow(self) -> bool:
-        """Whether the other side is there, and lets its callers wait."""
+        """Whether the dependency is reachable but slow or rate limiting."""
         return self in (Failing.LIMITED, Failing.LATE)
 
 
-_MEANINGS = {
+_CATEGORIES = {
     Failing.LIMITED: ("RateLimited",),
     Failing.BROKEN: ("CircuitOpen",),
     Failing.UNRESOLVED: ("DNSFailure",),
@@ -68,87 +68,87 @@ _MEANINGS = {
         "Unavailable",
     ),
 }
-"""In the order in which they decide, where a line says several: a gateway's time-out is late before it is an error."""
-PHRASES = {failing: phrases(*meanings) for failing, meanings in _MEANINGS.items()}
-FAILED = phrases(*(meaning for meanings in _MEANINGS.values() for meaning in meanings))
+"""Lexicon categories in order of precedence: a gateway timeout is a timeout rather than a server error."""
+PHRASES = {failing: phrases(*meanings) for failing, meanings in _CATEGORIES.items()}
+FAILED = phrases(*(meaning for meanings in _CATEGORIES.values() for meaning in meanings))
 _PROXIED = phrases("ProxyFailed")
 
 
 def failing(line: str) -> Failing | None:
-    """How a call fails that a line tells of; None where it tells of none, or of a report on the program itself."""
-    found = next((kind for kind, told in PHRASES.items() if told.match(line) is not None), None)
-    return found if found is None or TELEMETRY.search(line) is None else None
+    """Classify the call failure in a log line. Return None if there is none or it is a telemetry export."""
+    failure = next((kind for kind, patterns in PHRASES.items() if patterns.match(line) is not None), None)
+    return failure if failure is None or TELEMETRY.search(line) is None else None
 
 
 def called(line: str) -> list[str]:
-    """The hosts that a line tells of calls to (lower case). Whom a server answered is none of them."""
+    """Return the lowercase hosts of outbound calls in a log line, excluding client addresses."""
     if _PROXIED.match(line) is not None:
         return []
     if cluster := OUTBOUND.search(line):
         return [cluster["host"].lower()]
     if upstream := _UPSTREAM.search(line):
         line = f"connect to {upstream['url']}"
-    elif _SERVED.search(line):
+    elif _ACCESS_LOG.search(line):
         return []
     low = line.lower()
     if "http" in low:
-        low = _READ_MORE.sub(" ", low)
-    found = (address.host for address in hosts(_CLIENT.sub(" ", low)))
-    return [host for host in found if host in line]  # with capitals it is the name of a class
+        low = _DOCUMENTATION_LINK.sub(" ", low)
+    candidates = (address.host for address in hosts(_CLIENT.sub(" ", low)))
+    return [host for host in candidates if host in line]  # mixed-case matches are class names
 
 
-_ANSWERED = re.compile(r"(?<![\w.:/-])20[0-6](?![\w.:/-]| ?ms\b)")
-"""A status of success."""
+_SUCCESS_STATUS = re.compile(r"(?<![\w.:/-])20[0-6](?![\w.:/-]| ?ms\b)")
+"""An HTTP success status."""
 
 
 def answering(case: Case, host: str) -> tuple[Log, str] | None:
-    """A line by which a host has lately answered somebody here; None where none is kept."""
-    for listened in (log for workload in case.workloads for log in case.listen_to(workload)):
-        for remark in listened.holding((host,)):
-            if listened.recency(remark.last) >= LATELY and _ANSWERED.search(remark.line):
-                return listened.log, remark.line
+    """Return a recent log line that shows a successful response from the host, or None."""
+    for indexed in (log for workload in case.workloads for log in case.listen_to(workload)):
+        for group in indexed.holding((host,)):
+            if indexed.recency(group.last) >= LATELY and _SUCCESS_STATUS.search(group.line):
+                return indexed.log, group.line
     return None
 
 
 def is_outside(case: Case, host: str) -> bool:
-    """Whether a host is not of this cluster: a public address, or a name with a domain that nobody here has."""
+    """Return True if the host is a public IP address or has a domain that does not belong to the cluster."""
     if is_ip(host):
-        return _public(host)
-    labels, own = host.split("."), _own(case)
-    inside = set(labels) & _INSIDE or host.endswith(_NODES) or {host, f"*.{host.partition('.')[2]}"} & own
-    if len(labels) < 2 or inside or not _TOP.fullmatch(labels[-1]):
+        return _is_public_ip(host)
+    labels, internal = host.split("."), _internal_names(case)
+    inside = set(labels) & _INTERNAL_LABELS or host.endswith(_NODES) or {host, f"*.{host.partition('.')[2]}"} & internal
+    if len(labels) < 2 or inside or not _TLD.fullmatch(labels[-1]):
         return False
     if len(labels) == 2:
-        return labels[-1] in _GENERIC and labels[-1] not in own
-    return not (labels[1] in own and labels[2] in ("svc", "cluster"))
+        return labels[-1] in _PUBLIC_TLDS and labels[-1] not in internal
+    return not (labels[1] in internal and labels[2] in ("svc", "cluster"))
 
 
-def _public(host: str) -> bool:
+def _is_public_ip(host: str) -> bool:
     try:
         return ipaddress.ip_address(host).is_global
     except ValueError:
         return False
 
 
-_CALLED = re.compile(
+_PUBLIC_HOST_VARIABLE = re.compile(
     r"(?:GF_SERVER_)?(?:EXTERNAL|PUBLIC|SITE|ROOT|CANONICAL|PHX|APP|ALLOWED)_(?:URL|HOSTS?|HOSTNAME|DOMAIN|ORIGINS?)"
     r"|SERVER_NAME|KC_HOSTNAME|NEXTAUTH_URL|DOMAIN|HOSTNAME",
     re.IGNORECASE,
 )
-"""Variables by which frameworks are told what their users call them: Phoenix, Django, Laravel, Grafana, Keycloak ..."""
+"""Variables that hold an application's own public hostname (Phoenix, Django, Laravel, Grafana, Keycloak)."""
 
 
 @once
-def _own(case: Case) -> frozenset[str]:
-    """Names of nodes and namespaces, and hosts that requests from outside come in for."""
-    found = {fields.name(n) for kind in (kinds.NODE, kinds.NAMESPACE) for n in case.evidence.of(kind)}
-    found |= {fields.namespace(s) for s in case.evidence.of(kinds.SERVICE)}
+def _internal_names(case: Case) -> frozenset[str]:
+    """Return the cluster's own names: nodes, namespaces and public ingress hosts."""
+    names = {fields.name(n) for kind in (kinds.NODE, kinds.NAMESPACE) for n in case.evidence.of(kind)}
+    names |= {fields.namespace(s) for s in case.evidence.of(kinds.SERVICE)}
     for ingress in case.evidence.of(kinds.INGRESS):
-        found |= {fields.text(rule, "host").lower() for rule in fields.items(ingress, "spec", "rules")}
+        names |= {fields.text(rule, "host").lower() for rule in fields.items(ingress, "spec", "rules")}
     for route in case.evidence.of(kinds.HTTP_ROUTE):
-        found |= {host.lower() for host in fields.words(route, "spec", "hostnames")}
+        names |= {host.lower() for host in fields.words(route, "spec", "hostnames")}
     for workload in case.workloads:
-        found |= {s.address.host for s in settings(case, workload) if _CALLED.fullmatch(s.name)}
+        names |= {s.address.host for s in settings(case, workload) if _PUBLIC_HOST_VARIABLE.fullmatch(s.name)}
     for node in case.evidence.of(kinds.NODE):
-        found |= {fields.text(a, "address").lower() for a in fields.items(node, "status", "addresses")}
-    return frozenset(found - {""})
+        names |= {fields.text(a, "address").lower() for a in fields.items(node, "status", "addresses")}
+    return frozenset(names - {""})

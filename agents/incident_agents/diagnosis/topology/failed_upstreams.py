@@ -1,4 +1,4 @@
-"""Requests that a gateway could not deliver, by the address of the pod that it tried."""
+"""Find requests that a gateway failed to deliver, by upstream pod address."""
 
 from __future__ import annotations
 
@@ -13,58 +13,60 @@ from incident_commander.evidence.evidence import Log, Note
 from incident_commander.ports import Object
 
 _STATUSES = ("502", "503", "504")
-"""What gateways answer when the application has not."""
+"""Statuses that a gateway returns when the upstream does not respond."""
 _FAILED = re.compile(r"(?<![\w.:/-])50[234](?![\w.:/-])")
 _PEER = re.compile(r"(?<![\d.])(\d{1,3}(?:\.\d{1,3}){3}:\d{1,5})(?!\d)")
 _STATUS = re.compile(r'(?:HTTP/[\d.]+"|[sS]tatus"?[:=]) ?"?(?P<code>[1-5]\d\d)\b')
-_LAST = 10
-"""Requests that tell how it is now."""
-_MOST = 200
-"""Lines about one address: more say no more."""
+_RECENT_REQUESTS = 10
+"""Number of latest requests that represent the current state."""
+_MAX_LINES = 200
+"""Lines retained per upstream address."""
 
 
 def undelivered(case: Case, pod: Object, port: int) -> list[Citation]:
-    """By logs, and by notes in which somebody saved what a load balancer logs."""
+    """Cite failed requests to a pod's port from container logs and saved load balancer logs."""
     address = fields.text(pod, "status", "podIP")
     if not address or fields.flag(pod, "spec", "hostNetwork"):
-        return []  # on the node's network an address is everybody's there
-    told = _by_peer(case).get(f"{address}:{port}", ())
+        return []  # a hostNetwork address does not identify one pod
+    failures = _index_by_peer(case).get(f"{address}:{port}", ())
     return [
         citing.of_log(source, line) if isinstance(source, Log) else citing.of_note(source, line)
-        for source, line in told
+        for source, line in failures
     ]
 
 
 def statuses(case: Case, pod: Object, port: int) -> list[tuple[bool, Citation]]:
-    """Of each request that somebody logs with the pod's address and a status, whether it went well."""
+    """Return (succeeded, citation) for the latest logged requests to a pod's port."""
     address = fields.text(pod, "status", "podIP")
     if not address or fields.flag(pod, "spec", "hostNetwork"):
         return []
     peer = f"{address}:{port}"
     lines = ((log, line) for log in case.evidence.logs for line in log.lines if peer in line)
-    found = ((log, line, _STATUS.search(line)) for log, line in lines if peer in _PEER.findall(line))
-    answered = [(one["code"] < "4", citing.of_log(log, line)) for log, line, one in found if one is not None]
-    return answered[-_LAST:] or [(False, cited) for cited in undelivered(case, pod, port)]
+    matches = ((log, line, _STATUS.search(line)) for log, line in lines if peer in _PEER.findall(line))
+    responses = [
+        (status["code"] < "4", citing.of_log(log, line)) for log, line, status in matches if status is not None
+    ]
+    return responses[-_RECENT_REQUESTS:] or [(False, cited) for cited in undelivered(case, pod, port)]
 
 
 @once
-def _by_peer(case: Case) -> dict[str, Sequence[tuple[Log | Note, str]]]:
-    """By address and port."""
-    found: dict[str, dict[tuple[int, str], tuple[Log | Note, str]]] = {}
-    for source, line, peer in _told(case):
-        lines = found.setdefault(peer, {})
-        if len(lines) < _MOST:
+def _index_by_peer(case: Case) -> dict[str, Sequence[tuple[Log | Note, str]]]:
+    """Index failed request lines by upstream ``address:port``."""
+    index: dict[str, dict[tuple[int, str], tuple[Log | Note, str]]] = {}
+    for source, line, peer in _scan_failures(case):
+        lines = index.setdefault(peer, {})
+        if len(lines) < _MAX_LINES:
             lines[id(source), line] = source, line
-    return {peer: [*lines.values()] for peer, lines in found.items()}
+    return {peer: [*lines.values()] for peer, lines in index.items()}
 
 
-def _told(case: Case) -> Iterator[tuple[Log | Note, str, str]]:
+def _scan_failures(case: Case) -> Iterator[tuple[Log | Note, str, str]]:
     sources: Sequence[Log | Note] = (*case.evidence.logs, *case.evidence.notes)
     for source in sources:
         for line in source.lines:
             if any(status in line for status in _STATUSES) and _FAILED.search(line):
                 yield from ((source, line, peer) for peer in _PEER.findall(line))
-    for complaints in case.complaints.values():
-        for one in complaints:
-            if one.address.port and is_ip(one.address.host):
-                yield one.log, one.line, f"{one.address.host}:{one.address.port}"
+    for errors in case.complaints.values():
+        for error in errors:
+            if error.address.port and is_ip(error.address.host):
+                yield error.log, error.line, f"{error.address.host}:{error.address.port}"

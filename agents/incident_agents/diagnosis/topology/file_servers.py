@@ -1,4 +1,4 @@
-"""File servers behind the volumes of pods: by their addresses, which may be those of Services."""
+"""Find the network file servers behind pod volumes."""
 
 from __future__ import annotations
 
@@ -15,22 +15,22 @@ from incident_commander.ports import Object
 
 
 def server_of(case: Case, pod: Object, volume: Object) -> str:
-    """The address of the server that one of a pod's volumes names, itself or through its claim."""
+    """Return the file server address of a pod's inline or PVC volume, or an empty string."""
     claim = fields.text(volume, "persistentVolumeClaim", "claimName")
-    asked = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim) if claim else None
-    bound = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(asked, "spec", "volumeName")) if asked else None
+    pvc = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim) if claim else None
+    bound = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(pvc, "spec", "volumeName")) if pvc else None
     return fields.text(volume, "nfs", "server") or server_of_volume(bound)
 
 
 def server_of_volume(bound: Object | None) -> str:
-    """The same of a PersistentVolume."""
+    """Return the NFS or CSI server address of a PersistentVolume, or an empty string."""
     return fields.text(bound, "spec", "nfs", "server") or fields.text(
         bound, "spec", "csi", "volumeAttributes", "server"
     )
 
 
 def file_servers(case: Case, workload: Workload) -> Iterator[Object]:
-    """Services that the volumes of its pods are mounted from."""
+    """Yield the Services that the workload's volumes are mounted from."""
     for pod in workload.living[:1]:
         for volume in fields.items(pod, "spec", "volumes"):
             if server := server_of(case, pod, volume):
@@ -42,17 +42,17 @@ def file_servers(case: Case, workload: Workload) -> Iterator[Object]:
 _SHARES = re.compile(
     r"azure-?file|file\.csi\.azure|\befs\b|\bnfs|\bsmb\b|\bcifs\b|filestore|cephfs|glusterfs", re.IGNORECASE
 )
-"""Names of drivers and provisioners."""
+"""Drivers and provisioners of network file systems."""
 
 
 def network_share(case: Case, pod: Object) -> str:
-    """Who brings a volume of the pod, if that is a file system of others: locks do not hold there as on a disk."""
+    """Return the driver of a network file system that the pod mounts, if any. File locks are unreliable there."""
     for claim in claims_of(pod):
-        asked = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim)
-        bound = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(asked, "spec", "volumeName"))
-        of_class = case.find(kinds.STORAGE_CLASS, "", fields.text(asked, "spec", "storageClassName"))
-        names = fields.text(bound, "spec", "csi", "driver"), fields.text(of_class, "provisioner")
-        found = next((name for name in names if _SHARES.search(name)), "")
-        if found or fields.mapping(bound, "spec", "nfs"):
-            return found or "NFS"
+        pvc = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim)
+        bound = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(pvc, "spec", "volumeName"))
+        storage_class = case.find(kinds.STORAGE_CLASS, "", fields.text(pvc, "spec", "storageClassName"))
+        names = fields.text(bound, "spec", "csi", "driver"), fields.text(storage_class, "provisioner")
+        driver = next((name for name in names if _SHARES.search(name)), "")
+        if driver or fields.mapping(bound, "spec", "nfs"):
+            return driver or "NFS"
     return ""

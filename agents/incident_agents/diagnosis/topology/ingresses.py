@@ -1,4 +1,4 @@
-"""Which Services an Ingress sends requests to."""
+"""Map Ingresses to their backend Services."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from incident_commander.ports import Object
 
 
 def backends(ingress: Object) -> Iterator[tuple[str, dict[str, Any]]]:
-    """The host of each rule, and the Service of each of its paths as it is written there."""
+    """Yield (host, Service backend) for each path of an Ingress."""
     for rule in fields.items(ingress, "spec", "rules"):
         for path in fields.items(rule, "http", "paths"):
             if service := fields.mapping(path, "backend", "service"):
@@ -20,7 +20,7 @@ def backends(ingress: Object) -> Iterator[tuple[str, dict[str, Any]]]:
 
 
 def leading_to(case: Case, service: Object) -> Iterator[Object]:
-    """The Ingresses that send requests to a Service."""
+    """Yield the Ingresses that route to a Service."""
     for ingress in case.evidence.of(kinds.INGRESS):
         named = {fields.text(backend, "name") for _, backend in backends(ingress)}
         if fields.namespace(ingress) == fields.namespace(service) and fields.name(service) in named:
@@ -29,10 +29,10 @@ def leading_to(case: Case, service: Object) -> Iterator[Object]:
 
 @once
 def upstreams(case: Case) -> dict[str, Object]:
-    """The Ingress of each backend, by the name that it has in the log of ingress-nginx: ``NAMESPACE-SERVICE-PORT``."""
-    found: dict[str, Object] = {}
+    """Map ingress-nginx upstream names (``NAMESPACE-SERVICE-PORT``) to their Ingress."""
+    index: dict[str, Object] = {}
     for ingress in case.evidence.of(kinds.INGRESS):
         for _, service in backends(ingress):
             port = fields.integer(service, "port", "number") or fields.text(service, "port", "name")
-            found.setdefault(f"{fields.namespace(ingress)}-{fields.text(service, 'name')}-{port}", ingress)
-    return found
+            index.setdefault(f"{fields.namespace(ingress)}-{fields.text(service, 'name')}-{port}", ingress)
+    return index

@@ -1,4 +1,4 @@
-"""Containers that admission adds to pods, and the annotations by which a pod says what they may use.
+"""Pod annotations that set the resource requests and limits of injected sidecars.
 
 https://istio.io/latest/docs/reference/config/annotations/, https://linkerd.io/2/reference/proxy-configuration/,
 https://developer.hashicorp.com/vault/docs/deploy/kubernetes/injector/annotations,
@@ -16,10 +16,10 @@ _ANNOTATIONS = {
     "vault-agent-init": _VAULT,
     "daprd": ("dapr.io/sidecar-", "cpu-request", "memory-request", "memory-limit"),
 }
-"""By the name of the container: how they begin, and how each of the settings goes on."""
+"""By container name: the annotation prefix, then a suffix for each of ``_SETTINGS``."""
 
 
 def annotation(container: str, setting: str) -> str:
-    """That for a setting of ``resources``, such as ``limits.memory``; empty where none is known."""
+    """Return the annotation that sets a sidecar's resource, such as ``limits.memory``; empty if unknown."""
     prefix, *endings = _ANNOTATIONS.get(container, ("",))
     return prefix + endings[_SETTINGS.index(setting)] if prefix and setting in _SETTINGS else ""

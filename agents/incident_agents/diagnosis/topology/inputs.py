@@ -1,4 +1,4 @@
-"""What a container is given of Secrets and ConfigMaps: each variable and file, with where it comes from.
+"""Trace a container's environment variables and files to their Secret and ConfigMap keys.
 
 https://kubernetes.io/docs/concepts/configuration/configmap/#configmaps-and-pods
 https://kubernetes.io/docs/concepts/storage/projected-volumes/
@@ -19,9 +19,9 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class Input:
-    """``read_as``: the name of the variable, or the path of the file.
+    """A Secret or ConfigMap key that a container reads. ``read_as`` is the variable name or file path.
 
-    Where the keys are not known, ``key`` is empty and one stands for all: their folder, or no name at all.
+    If the keys are unknown, ``key`` is empty and ``read_as`` is the mount directory or empty.
     """
 
     kind: Kind
@@ -30,7 +30,7 @@ class Input:
     read_as: str
 
     def is_called(self, word: str) -> bool:
-        """Whether a word of a log means it. Names such as ``DEBUG`` and ``config`` are everyday words."""
+        """Return True if a token from a log names this input. Plain words such as ``DEBUG`` never match."""
         if not self.read_as.startswith("/"):
             return word == self.read_as and "_" in word
         inside = not self.key and word.startswith(f"{self.read_as}/")
@@ -38,37 +38,37 @@ class Input:
 
 
 def inputs(case: Case, pod: Object, container: Object) -> list[Input]:
-    """Of variables with one name that which holds: the last, and one of ``env`` before any of ``envFrom``."""
-    place = fields.namespace(pod)
+    """Return a container's inputs. For duplicate variables the last wins, and ``env`` overrides ``envFrom``."""
+    namespace = fields.namespace(pod)
     variables: dict[str, Input] = {}
     unknown: list[Input] = []
     for use in of_environment(container):
         if key := fields.text(use.reference, "key"):
-            named = {use.variable: key}
+            keys = {use.variable: key}
         else:
-            named = {use.variable + key: key for key in _keys(case, use, place)}
-        variables |= {variable: Input(use.kind, use.name, key, variable) for variable, key in named.items()}
-        unknown += [] if named else [Input(use.kind, use.name, "", "")]
-    plain = {fields.text(one, "name") for one in fields.items(container, "env") if "valueFrom" not in one}
+            keys = {use.variable + key: key for key in _list_keys(case, use, namespace)}
+        variables |= {variable: Input(use.kind, use.name, key, variable) for variable, key in keys.items()}
+        unknown += [] if keys else [Input(use.kind, use.name, "", "")]
+    literals = {fields.text(entry, "name") for entry in fields.items(container, "env") if "valueFrom" not in entry}
     volumes = {fields.text(volume, "name"): volume for volume in fields.items(pod, "spec", "volumes")}
     mounts = ((mount, volumes.get(fields.text(mount, "name"), {})) for mount in fields.items(container, "volumeMounts"))
-    files = [file for mount, volume in mounts for file in _files(case, place, mount, volume)]
-    return [*(one for variable, one in variables.items() if variable not in plain), *unknown, *files]
+    files = [file for mount, volume in mounts for file in _list_mounted_files(case, namespace, mount, volume)]
+    return [*(entry for variable, entry in variables.items() if variable not in literals), *unknown, *files]
 
 
-def _files(case: Case, place: str, mount: Object, volume: Object) -> Iterator[Input]:
-    at, part = fields.text(mount, "mountPath").rstrip("/"), fields.text(mount, "subPath")
+def _list_mounted_files(case: Case, namespace: str, mount: Object, volume: Object) -> Iterator[Input]:
+    mount_path, sub_path = fields.text(mount, "mountPath").rstrip("/"), fields.text(mount, "subPath")
     for use in of_volume(volume):
-        paths = {fields.text(one, "path"): fields.text(one, "key") for one in fields.items(use.reference, "items")}
-        paths = paths or {key: key for key in _keys(case, use, place)}
+        paths = {fields.text(item, "path"): fields.text(item, "key") for item in fields.items(use.reference, "items")}
+        paths = paths or {key: key for key in _list_keys(case, use, namespace)}
         if not paths:
-            yield Input(use.kind, use.name, part, at)
-        elif not part:
-            yield from (Input(use.kind, use.name, key, posixpath.join(at, path)) for path, key in paths.items())
-        elif part in paths:
-            yield Input(use.kind, use.name, paths[part], at)
+            yield Input(use.kind, use.name, sub_path, mount_path)
+        elif not sub_path:
+            yield from (Input(use.kind, use.name, key, posixpath.join(mount_path, path)) for path, key in paths.items())
+        elif sub_path in paths:
+            yield Input(use.kind, use.name, paths[sub_path], mount_path)
 
 
-def _keys(case: Case, use: Use, place: str) -> list[str]:
-    found = case.find(use.kind, place, use.name)
-    return [*fields.mapping(found, "data"), *fields.mapping(found, "binaryData")]
+def _list_keys(case: Case, use: Use, namespace: str) -> list[str]:
+    source = case.find(use.kind, namespace, use.name)
+    return [*fields.mapping(source, "data"), *fields.mapping(source, "binaryData")]

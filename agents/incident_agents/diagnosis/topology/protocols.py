@@ -1,4 +1,4 @@
-"""Which protocol a pod serves at a port of its Service: by probes that pass, by its log, else by the port's name."""
+"""Infer the protocol of a Service port from passing probes, logs or the port's name."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from incident_commander.ports import Object
 
 
 class Protocol(StrEnum):
-    """As it is said to people."""
+    """An application protocol. Values are display names."""
 
     HTTP = "plain HTTP"
     HTTPS = "HTTPS"
@@ -24,7 +24,11 @@ class Protocol(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Served:
-    """``port`` is the pod's. Not ``shown``: only a name says so. ``complains``: of requests without TLS."""
+    """The protocol served on a pod's ``port``.
+
+    ``shown`` is False if it was inferred only from a name. ``complains`` is True if the server logs errors about plain
+    HTTP requests.
+    """
 
     protocol: Protocol
     port: int
@@ -39,48 +43,52 @@ _LISTENS = re.compile(
 )
 _PLAIN = phrases("PlainHttp")
 _NAMES = {"https": Protocol.HTTPS, "grpc": Protocol.GRPC}
-"""Ports are called ``http`` whatever they serve."""
+"""``http`` is omitted because ports often have that name regardless of protocol."""
 
 
 def served(case: Case, service: Object, asked: int | str | None, pod: Object) -> Served | None:
-    """``asked``: number or name of the Service's port; ``pod`` is ready. None where nothing tells."""
+    """Return the protocol that a ready pod serves on Service port ``asked`` (number or name), or None."""
     for n, port in enumerate(fields.items(service, "spec", "ports")):
         if asked is None or asked not in (port.get("port"), port.get("name")):
             continue
         target = port.get("targetPort") or port.get("port")
-        numbers = (_number(one, target) for one in pods.containers(pod))
+        numbers = (_resolve_port(container, target) for container in pods.containers(pod))
         if (number := next(filter(None, numbers), None)) is None:
             return None
         name = (fields.text(port, "appProtocol") or fields.text(port, "name")).lower()
-        named = _NAMES.get(name.partition("-")[0]) if "web" not in name else None
+        declared = _NAMES.get(name.partition("-")[0]) if "web" not in name else None
         cited = citing.of_object(service, f"spec.ports[{n}]")
-        return next(_shown(case, pod, number), Served(named, number, cited, shown=False) if named else None)
+        return next(
+            _observe_protocols(case, pod, number), Served(declared, number, cited, shown=False) if declared else None
+        )
     return None
 
 
-def _number(container: pods.Container, port: object) -> int | None:
+def _resolve_port(container: pods.Container, port: object) -> int | None:
     if isinstance(port, int):
         return port
-    named = (one for one in fields.items(container.spec, "ports") if port and one.get("name") == port)
-    return fields.integer(next(named, None), "containerPort")
+    matches = (entry for entry in fields.items(container.spec, "ports") if port and entry.get("name") == port)
+    return fields.integer(next(matches, None), "containerPort")
 
 
-def _shown(case: Case, pod: Object, port: int) -> Iterator[Served]:
-    told = list(_probed(pod, port))
+def _observe_protocols(case: Case, pod: Object, port: int) -> Iterator[Served]:
+    observed = list(_infer_from_probes(pod, port))
     for log in (log for log in case.logs(pod) if not log.previous):
-        lines = (remark.line for remark in case.listen(log).holding(("https://",)))
-        own = (line for line in lines if str(port) in _LISTENS.findall(line[:500]))
-        told += [Served(Protocol.HTTPS, port, citing.of_log(log, line)) for line in own]
-    for one in told:
-        heard = (case.listen(log).heard(_PLAIN) for log in case.logs(pod) if one.protocol is Protocol.HTTPS)
-        yield Served(one.protocol, port, one.cited, complains=sum(r.count for some in heard for r in some) > 1)
+        lines = (group.line for group in case.listen(log).holding(("https://",)))
+        listening = (line for line in lines if str(port) in _LISTENS.findall(line[:500]))
+        observed += [Served(Protocol.HTTPS, port, citing.of_log(log, line)) for line in listening]
+    for result in observed:
+        tls_errors = (case.listen(log).heard(_PLAIN) for log in case.logs(pod) if result.protocol is Protocol.HTTPS)
+        yield Served(
+            result.protocol, port, result.cited, complains=sum(r.count for groups in tls_errors for r in groups) > 1
+        )
 
 
-def _probed(pod: Object, port: int) -> Iterator[Served]:
+def _infer_from_probes(pod: Object, port: int) -> Iterator[Served]:
     for container in pods.containers(pod):
         for probe in ("readinessProbe", "livenessProbe", "startupProbe"):
-            for way, asks in fields.mapping(container.spec, probe).items():
-                if way in ("httpGet", "grpc") and _number(container, fields.value(asks, "port")) == port:
-                    secure = fields.text(asks, "scheme") == "HTTPS"
-                    protocol = Protocol.GRPC if way == "grpc" else Protocol.HTTPS if secure else Protocol.HTTP
+            for handler, config in fields.mapping(container.spec, probe).items():
+                if handler in ("httpGet", "grpc") and _resolve_port(container, fields.value(config, "port")) == port:
+                    secure = fields.text(config, "scheme") == "HTTPS"
+                    protocol = Protocol.GRPC if handler == "grpc" else Protocol.HTTPS if secure else Protocol.HTTP
                     yield Served(protocol, port, citing.of_object(pod, f"{container.spec_path}.{probe}"))

@@ -1,4 +1,4 @@
-"""A registry that the cluster runs itself: who is behind its name."""
+"""Find the workloads behind an image registry that runs in the cluster."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from incident_commander.evidence.addresses import Address
 _REGISTRY = re.compile(
     r"(?:^|/)(?:goharbor|distribution|project-zot|sonatype)/|/(?:registry|nexus3|quay|zot)(?:-\w+)?(?=[:@]|$)"
 )
-"""Images of those that people run themselves."""
+"""Images of self-hosted registries."""
 _PUBLIC = re.compile(
     r"(?:^|\.)(?:docker\.io|ghcr\.io|quay\.io|gcr\.io|pkg\.dev|k8s\.io|amazonaws\.com|ecr\.aws|azurecr\.io|microsoft\.com"
     r"|gitlab\.com|redhat\.(?:com|io))$"
@@ -23,21 +23,24 @@ _PUBLIC = re.compile(
 
 
 def serving(case: Case, image: str) -> frozenset[str]:
-    """Workloads that answer for the registry of an image: by an Ingress or a Service of that name, else the only
-    registry here, where it is no public one. Mostly none.
+    """Return the workloads that serve an image's registry; empty for a public registry.
+
+    Matches the host against Ingresses and Services, and falls back to workloads that run a registry image.
     """
     host = image.partition("/")[0].partition(":")[0]
     if "." not in host or _PUBLIC.search(host):
         return frozenset()
-    return frozenset(_serving(case, host)) or frozenset(w.ref for w in case.workloads if _REGISTRY.search(w.image))
+    return frozenset(_find_backends(case, host)) or frozenset(
+        w.ref for w in case.workloads if _REGISTRY.search(w.image)
+    )
 
 
-def _serving(case: Case, host: str) -> Iterator[str]:
+def _find_backends(case: Case, host: str) -> Iterator[str]:
     for ingress in case.evidence.of(kinds.INGRESS):
-        for named in (backend for at, backend in backends(ingress) if at == host):
-            service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(named, "name"))
-            if service is not None and (behind := behind_service(case, service)) is not None:
-                yield behind.ref
+        for ref in (backend for rule_host, backend in backends(ingress) if rule_host == host):
+            service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(ref, "name"))
+            if service is not None and (workload := behind_service(case, service)) is not None:
+                yield workload.ref
     service = case.service_at(Address(host, None), "")
-    if service is not None and (behind := behind_service(case, service)) is not None:
-        yield behind.ref
+    if service is not None and (workload := behind_service(case, service)) is not None:
+        yield workload.ref

@@ -1,4 +1,4 @@
-"""Where a workload sends requests on, and what for: by its ConfigMaps, its environment and its arguments."""
+"""Extract a workload's outbound routes from its ConfigMaps, environment and arguments."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """An address in a configuration, and what is said of it.
+    """An upstream address (``to``) in a configuration.
 
-    ``named``: its own name and path, without those of its neighbours. ``path``: whether it has one.
+    ``said`` holds the nearby route names and paths; ``named`` holds only those that belong to this address.
     """
 
     said: str
@@ -35,18 +35,18 @@ class Entry:
 
     @property
     def citation(self) -> Citation:
-        """Where it stands."""
+        """A citation of the configuration entry."""
         return self.cite()
 
     @property
     def host(self) -> str:
-        """The first label of the host that it leads to."""
+        """The first label of the upstream host."""
         return next((address.host.split(".")[0] for address in in_value(self.to)), "")
 
 
 @dataclass(frozen=True, slots=True)
 class Route:
-    """Where requests go, and what is said of them: a path, a name, a variable. ``service``: the one at that address."""
+    """A route to the address ``to`` and its ``service``. ``said`` is the route's path, name or variable."""
 
     said: str
     to: str
@@ -55,26 +55,26 @@ class Route:
 
     @property
     def citation(self) -> Citation:
-        """Where it stands."""
+        """A citation of the configuration entry."""
         return self.cite()
 
 
 @once
 def routed(case: Case, workload: Workload) -> Iterator[Route]:
-    """Every address that a workload was given."""
-    place = workload.namespace
+    """Yield a Route for every address in the workload's configuration."""
+    namespace = workload.namespace
     for entry in (entry for entries in configured(case, workload) for entry in entries):
         address = next(iter(in_value(entry.to)), None)
-        service = case.service_at(address, place) if address is not None else None
+        service = case.service_at(address, namespace) if address is not None else None
         yield Route(entry.said, entry.to, service, entry.cite)
     for setting in settings(case, workload):
         to = written(setting.address.host, setting.address.port)
-        yield Route(setting.name, to, case.service_at(setting.address, place), setting.cite)
+        yield Route(setting.name, to, case.service_at(setting.address, namespace), setting.cite)
 
 
 @once
 def passes_on(case: Case, workload: Workload) -> bool:
-    """Whether a workload is a gateway: by its name or image, or since it has several paths that lead to others."""
+    """Return True if the workload has a gateway's name or image, or routes paths to several hosts."""
     if names.passes_on(workload):
         return True
     with_paths = {e.host for entries in configured(case, workload) for e in entries if "/" in e.named}
@@ -83,18 +83,18 @@ def passes_on(case: Case, workload: Workload) -> bool:
 
 @once
 def configured(case: Case, workload: Workload) -> Iterator[list[Entry]]:
-    """The routes in each file that a workload reads, and those in its environment."""
-    given = {variable(name): value for name, value in variables(case, workload).items()}
+    """Yield a list of route entries for each configuration file, and one for the environment."""
+    environment = {variable(name): value for name, value in variables(case, workload).items()}
     for config_map in files(case, workload):
         for key, text in fields.strings(config_map, "data").items():
             if "\nto " in text:
-                yield _entries(text.split("\n")[1:], given, partial(citing.of_entry, config_map, key))
-    if entries := _of_variables(case, workload):
+                yield _parse_entries(text.split("\n")[1:], environment, partial(citing.of_entry, config_map, key))
+    if entries := _parse_env_routes(case, workload):
         yield entries
 
 
-def _of_variables(case: Case, workload: Workload) -> list[Entry]:
-    """SPRING_CLOUD_GATEWAY_ROUTES_0_URI and its like, which belong together as their names tell."""
+def _parse_env_routes(case: Case, workload: Workload) -> list[Entry]:
+    """Parse routes from indexed variables such as ``SPRING_CLOUD_GATEWAY_ROUTES_0_URI``."""
     document: dict[Any, Any] = {}
     for name, value in variables(case, workload).items():
         if "route" in name.lower():
@@ -106,41 +106,41 @@ def _of_variables(case: Case, workload: Workload) -> list[Entry]:
     def cite(to: str) -> Citation:
         return next(cited[address] for address in in_value(to) if address in cited)()
 
-    found = _entries(of_document(document), {}, cite)
-    return [replace(e, to=e.to.removeprefix("http://")) for e in found if {*in_value(e.to)} & cited.keys()]
+    entries = _parse_entries(of_document(document), {}, cite)
+    return [replace(e, to=e.to.removeprefix("http://")) for e in entries if {*in_value(e.to)} & cited.keys()]
 
 
-def _entries(lines: list[str], given: dict[str, str], cite: Callable[[str], Citation]) -> list[Entry]:
-    """As ``evidence.routes`` kept them: an address belongs to the names and paths around it.
+def _parse_entries(lines: list[str], environment: dict[str, str], cite: Callable[[str], Citation]) -> list[Entry]:
+    """Parse the output of ``evidence.routes``, associating each address with the adjacent names and paths.
 
-    ``given``: the variables that fill what an address leaves open.
+    ``environment`` supplies the values of placeholders.
     """
-    found: list[Entry] = []
+    entries: list[Entry] = []
     before: list[tuple[str, str]] = []
-    fresh = False
-    told = [(word, value) for word, _, value in (line.partition(" ") for line in lines) if word in _WORDS]
-    for n, (word, value) in enumerate(told):
+    after_address = False
+    tokens = [(word, value) for word, _, value in (line.partition(" ") for line in lines) if word in _KEYWORDS]
+    for n, (word, value) in enumerate(tokens):
         if word == "to":
-            one_of_many = n + 1 < len(told) and told[n + 1][0] == "to" and [w for w, _ in before].count("path") > 1
-            # Traefik lists all paths, and after them all addresses: which is whose is not to be seen.
-            named = "" if fresh or one_of_many else _own(before)
-            to = filled(value, given)
-            found.append(Entry(" ".join(v for _, v in before[-3:]), to, partial(cite, value), named))
-            fresh = True
-        elif word == "path" and fresh and "/" not in found[-1].said:
+            one_of_many = n + 1 < len(tokens) and tokens[n + 1][0] == "to" and [w for w, _ in before].count("path") > 1
+            # Traefik lists all paths before all addresses, so they cannot be paired.
+            named = "" if after_address or one_of_many else _route_label(before)
+            to = filled(value, environment)
+            entries.append(Entry(" ".join(v for _, v in before[-3:]), to, partial(cite, value), named))
+            after_address = True
+        elif word == "path" and after_address and "/" not in entries[-1].said:
             # Spring: the path comes after the address
-            last = found[-1]
-            found[-1] = replace(last, said=f"{last.said} {value}", named=f"{last.named} {value}")
+            last = entries[-1]
+            entries[-1] = replace(last, said=f"{last.said} {value}", named=f"{last.named} {value}")
         else:
-            before = [(word, value)] if fresh else [*before, (word, value)]
-            fresh = False
-    return found
+            before = [(word, value)] if after_address else [*before, (word, value)]
+            after_address = False
+    return entries
 
 
-_WORDS = ("name", "path", "to")
+_KEYWORDS = ("name", "path", "to")
 
 
-def _own(before: list[tuple[str, str]]) -> str:
-    """The last name and the last path: paths before them are answered by the gateway itself, names are of filters."""
+def _route_label(before: list[tuple[str, str]]) -> str:
+    """Return the last name and path. Earlier paths are served by the gateway, and earlier names are filters."""
     last = dict(before)
     return " ".join(value for word, value in last.items() if word in ("name", "path"))

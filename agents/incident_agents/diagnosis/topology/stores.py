@@ -1,4 +1,4 @@
-"""Data stores: which workloads are one, of which kind, and which of them a workload uses."""
+"""Identify databases, caches and brokers, and the workloads that use them."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _KINDS: tuple[tuple[str, re.Pattern[str], frozenset[int]], ...] = (
 
 
 def kind_of(workload: Workload) -> str:
-    """The protocol of the store that a workload is, by its images, else by its ports; empty when it is none."""
+    """Return a workload's datastore type, such as ``redis``, from its images or ports; empty if it is not one."""
     template = fields.mapping(workload.object, "spec", "template") or workload.object
     specs = fields.items(template, "spec", "containers")
     images = [fields.text(spec, "image").rsplit("/", 1)[-1].split("@", 1)[0].split(":", 1)[0] for spec in specs]
@@ -48,91 +48,100 @@ def kind_of(workload: Workload) -> str:
 
 
 def kind_of_service(case: Case, service: Object) -> str:
-    """The same for a Service: by what is behind it, else by its name and ports."""
-    behind = behind_service(case, service)
-    if behind is not None and (kind := kind_of(behind)):
+    """Return a Service's datastore type from its backend, or else from its name and ports."""
+    backend = behind_service(case, service)
+    if backend is not None and (kind := kind_of(backend)):
         return kind
     name, offered = fields.name(service), {*ports_of(service)}
     return next((kind for kind, pattern, ports in _KINDS if offered & ports or pattern.search(name)), "")
 
 
 def ports_of(service: Object) -> list[int]:
-    """The ports that a Service offers."""
+    """Return a Service's port numbers."""
     ports = (fields.integer(port, "port") for port in fields.items(service, "spec", "ports"))
     return [port for port in ports if port is not None]
 
 
 def kind_at(port: int | None) -> str:
-    """The protocol that a port is for by convention."""
+    """Return the datastore type that conventionally uses the port, or an empty string."""
     return next((kind for kind, _, ports in _KINDS if port in ports), "")
 
 
-_WORDS = re.compile(r"(?:^|[^a-z])(?:db|database|jdbc|sql|cache|queue|broker|amqp)(?:$|[^a-z])", re.IGNORECASE)
+_DATASTORE_WORDS = re.compile(
+    r"(?:^|[^a-z])(?:db|database|jdbc|sql|cache|queue|broker|amqp)(?:$|[^a-z])", re.IGNORECASE
+)
 
 
 def is_said(name: str) -> bool:
-    """Whether a name, of a variable or a Service, says that it is about a store."""
-    return _WORDS.search(name) is not None or any(pattern.search(name) for _, pattern, _ in _KINDS)
+    """Return True if a variable or Service name refers to a database, cache or broker."""
+    return _DATASTORE_WORDS.search(name) is not None or any(pattern.search(name) for _, pattern, _ in _KINDS)
 
 
 def not_of(case: Case, workload: Workload, place: str, names: list[str]) -> list[str]:
-    """The names of Services without those that lead to the workload itself, which nobody has to tell it."""
+    """Filter out the names of Services whose backend is the workload itself."""
     return [
         n for n in names if (s := case.find(kinds.SERVICE, place, n)) is None or behind_service(case, s) is not workload
     ]
 
 
 Callers = dict[str, tuple[Workload, list[Complaint]]]
-"""By reference."""
+"""Client workloads and their connection errors, keyed by reference."""
 
 
 def complaining(case: Case, words: Phrases) -> dict[str, tuple[Object, Callers]]:
-    """By Service (its reference): who fails to reach it in such words, and what he says; not of unresolved names."""
-    found: dict[str, tuple[Object, Callers]] = {}
+    """Group the connection errors that match ``words`` by Service reference and client, excluding DNS failures."""
+    by_service: dict[str, tuple[Object, Callers]] = {}
     for workload in case.workloads:
-        for complaint in case.complaints[workload.ref]:
-            if complaint.of_name or words.search(complaint.line) is None:
+        for error in case.complaints[workload.ref]:
+            if error.of_name or words.search(error.line) is None:
                 continue
-            service = case.service_at(complaint.address, workload.namespace)
+            service = case.service_at(error.address, workload.namespace)
             if service is not None and behind_service(case, service) is not workload:
-                callers = found.setdefault(reference(service), (service, {}))[1]
-                callers.setdefault(workload.ref, (workload, []))[1].append(complaint)
-    return found
+                callers = by_service.setdefault(reference(service), (service, {}))[1]
+                callers.setdefault(workload.ref, (workload, []))[1].append(error)
+    return by_service
 
 
 @once
 def behind_service(case: Case, service: Object | None) -> Workload | None:
-    """The workload that a Service is for, whether or not it has pods just now."""
+    """Return a Service's backend workload, even if it currently has no pods."""
     if service is None:
         return None
-    of_pods = (case.workload_of(pod) for pod in case.topology.pods_of(service))
-    if (found := next((workload for workload in of_pods if workload is not None), None)) is not None:
-        return found
-    selector, place = fields.strings(service, "spec", "selector"), fields.namespace(service)
-    return next((w for w in case.workloads if w.namespace == place and selects(selector, w.labels)), None)
+    owners = (case.workload_of(pod) for pod in case.topology.pods_of(service))
+    if (backend := next((workload for workload in owners if workload is not None), None)) is not None:
+        return backend
+    selector, namespace = fields.strings(service, "spec", "selector"), fields.namespace(service)
+    return next((w for w in case.workloads if w.namespace == namespace and selects(selector, w.labels)), None)
 
 
 def used_by(case: Case, workload: Workload, kind: str) -> list[tuple[Object | None, Workload | None]]:
-    """Stores of a kind that a workload talks to: those that its environment or its log names, else the only ones."""
+    """Return (Service, backend) for the datastores of a type that a workload uses.
+
+    If its configuration and logs name none, all datastores of that type in the namespace are returned.
+    """
     named = known_services(case, workload).values()
-    if chosen := _of_kind(case, named, kind) or _of_kind(case, case.services(workload.namespace), kind):
+    if chosen := _filter_by_kind(case, named, kind) or _filter_by_kind(case, case.services(workload.namespace), kind):
         return [(s, behind_service(case, s)) for s in chosen]
     return [(None, w) for w in case.workloads if kind_of(w) == kind and w.namespace == workload.namespace]
 
 
 def named(case: Case, workload: Workload, kind: str) -> bool:
-    """Whether the workload's environment or log names a store of a kind."""
-    return bool(_of_kind(case, known_services(case, workload).values(), kind))
+    """Return True if the workload's configuration or logs name a datastore of this type."""
+    return bool(_filter_by_kind(case, known_services(case, workload).values(), kind))
 
 
-def _of_kind(case: Case, services: Iterable[Object], kind: str) -> list[Object]:
+def _filter_by_kind(case: Case, services: Iterable[Object], kind: str) -> list[Object]:
     return [service for service in services if kind_of_service(case, service) == kind]
 
 
 def leads_past(case: Case, service: Object, address: Address) -> bool:
-    """Whether an address is of a pod itself, at a port that it may well have: a headless Service only gives names."""
+    """Return True if the address reaches a pod directly through a headless Service, bypassing its ports."""
     if fields.text(service, "spec", "clusterIP") != "None":
         return False
-    containers = (one for pod in case.topology.pods_of(service) for one in fields.items(pod, "spec", "containers"))
-    declared = {fields.integer(port, "containerPort") for one in containers for port in fields.items(one, "ports")}
+    containers = (
+        container for pod in case.topology.pods_of(service) for container in fields.items(pod, "spec", "containers")
+    )
+    declared = {
+        fields.integer(port, "containerPort") for container in containers for port in fields.items(container, "ports")
+    }
     return address.port in declared or address.host.partition(".")[0] != fields.name(service)

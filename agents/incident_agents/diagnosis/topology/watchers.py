@@ -1,4 +1,4 @@
-"""Custom resources that have somebody ask an address again and again, as checks of monitoring do."""
+"""Find custom resources, such as monitoring checks, that repeatedly probe an address."""
 
 from __future__ import annotations
 
@@ -13,11 +13,13 @@ from incident_commander.ports import Object
 
 
 def watcher(case: Case, workload: Workload) -> Object | None:
-    """The newest that names an address with its port that the workload calls as well."""
-    called = {f"{one.address.host}:{one.port}" for one in settings(case, workload) if one.port is not None}
-    found = [
+    """Return the newest custom resource whose spec contains a ``host:port`` that the workload also calls."""
+    called = {
+        f"{setting.address.host}:{setting.port}" for setting in settings(case, workload) if setting.port is not None
+    }
+    matches = [
         obj
         for obj in (custom(case) if called else ())
-        if (spec := json.dumps(fields.mapping(obj, "spec"), default=str)) and any(one in spec for one in called)
+        if (spec := json.dumps(fields.mapping(obj, "spec"), default=str)) and any(address in spec for address in called)
     ]
-    return max(found, key=lambda obj: fields.text(obj, "metadata", "creationTimestamp"), default=None)
+    return max(matches, key=lambda obj: fields.text(obj, "metadata", "creationTimestamp"), default=None)

@@ -1,8 +1,8 @@
-"""Metrics as exporters name them, made into what they measure about a workload or a node.
+"""Convert raw exporter metrics into comparable readings per workload or node.
 
-A recording holds counters, buckets, sums and quantiles of whatever was scraped: client libraries, OpenTelemetry, gRPC,
-Istio, Linkerd, Envoy, ingress controllers, cAdvisor, node_exporter. Here they become milliseconds, requests per second,
-shares of failures, cores, and shares of time. What is no such metric is left for the words of its name.
+Counters, histograms and summaries from client libraries, OpenTelemetry, gRPC, Istio, Linkerd, Envoy, ingress
+controllers, cAdvisor and node_exporter become latencies, request rates, error ratios and utilisation. Other metrics are
+classified by name in ``measures``.
 """
 
 from __future__ import annotations
@@ -27,23 +27,23 @@ from incident_commander.ports import Series
 __all__ = ["Reading", "as_counters", "metric_of", "plausible", "readings", "succeeded"]
 
 Of = Callable[[Labels], str]
-"""From labels to the reference of a workload or a node, or the empty string."""
-_MAKERS = (requests, containers, nodes, probes)
-"""Kept here since an import of ``exporters.requests`` by its old path gives that name to the module."""
+"""A function from labels to a workload or node reference; empty if unknown."""
+_CONVERTERS = (requests, containers, nodes, probes)
+"""Bound here because importing ``exporters.requests`` by its old path rebinds that name to the module."""
 
 
 def readings(recorded: Mapping[str, Sequence[Series]], of: Of) -> tuple[list[Reading], frozenset[str]]:
-    """What could be made of them, and the metrics that it was made of."""
-    all_ = [
+    """Return the readings derived from recorded series, and the names of the metrics consumed."""
+    entries = [
         Recorded(name, metric_of(name, series), series, of(series.labels))
         for name, group in recorded.items()
         for series in group
     ]
-    by_metric = grouped(all_, lambda one: one.metric)
-    found: list[Reading] = []
+    by_metric = grouped(entries, lambda entry: entry.metric)
+    results: list[Reading] = []
     used: set[str] = set()
-    for take in _MAKERS:
-        for metrics, made in take(by_metric):
+    for convert in _CONVERTERS:
+        for metrics, derived in convert(by_metric):
             used.update(metrics)
-            found += made
-    return found, frozenset(used)
+            results += derived
+    return results, frozenset(used)

@@ -1,4 +1,4 @@
-"""A pod that took another's place goes on with its history: else a rollout would hide what it changed."""
+"""Join a pod's series to its predecessor's, so that a change caused by a rollout is visible."""
 
 from __future__ import annotations
 
@@ -7,43 +7,43 @@ from dataclasses import replace
 
 from incident_agents.diagnosis.metrics.exporters.series import Reading, pod_of
 
-_HANDED_OVER = 600.0
-"""Seconds between the last point of a pod and the first of the one that replaced it, either way."""
+_MAX_HANDOVER_SECONDS = 600.0
+"""Maximum gap or overlap between a pod's last sample and its replacement's first."""
 
 
 def succeeded(readings: Iterable[Reading]) -> Iterator[Reading]:
-    """All readings; those of pods that are newer than the recording begin with the points of a pod they replaced."""
+    """Yield all readings, with each replacement pod's reading prefixed by its predecessor's points."""
     workloads: dict[object, dict[str, list[Reading]]] = {}
-    for one in readings:
-        of_pods = workloads.setdefault((one.measure, one.name, one.subject), {})
-        of_pods.setdefault(pod_of(one.source.labels) if one.points else "", []).append(one)
-    for of_pods in workloads.values():
-        named = [one for pod, group in of_pods.items() if pod for one in group]
-        parts = _parts(of_pods.values()) if len(named) > 1 else ()
-        yield from of_pods.get("", ())
-        yield from (_after(one, named, parts) for one in named)
+    for reading in readings:
+        by_pod = workloads.setdefault((reading.measure, reading.name, reading.subject), {})
+        by_pod.setdefault(pod_of(reading.source.labels) if reading.points else "", []).append(reading)
+    for by_pod in workloads.values():
+        candidates = [reading for pod, group in by_pod.items() if pod for reading in group]
+        labels = _distinguishing_labels(by_pod.values()) if len(candidates) > 1 else ()
+        yield from by_pod.get("", ())
+        yield from (_prepend_predecessor(reading, candidates, labels) for reading in candidates)
 
 
-def _parts(of_pods: Iterable[Sequence[Reading]]) -> tuple[str, ...]:
-    """Labels that tell series of the same pod apart."""
-    found: dict[str, None] = {}
-    for group in of_pods:
-        for one in group[1:]:
-            found |= {k: None for k, v in one.source.labels.items() if group[0].source.labels.get(k) != v}
-    return tuple(found)
+def _distinguishing_labels(groups: Iterable[Sequence[Reading]]) -> tuple[str, ...]:
+    """Return the labels that distinguish series of the same pod."""
+    labels: dict[str, None] = {}
+    for group in groups:
+        for reading in group[1:]:
+            labels |= {k: None for k, v in reading.source.labels.items() if group[0].source.labels.get(k) != v}
+    return tuple(labels)
 
 
-def _after(one: Reading, named: Sequence[Reading], parts: Sequence[str]) -> Reading:
-    begins, until = one.points[0][0], one.points[-1][0]
-    before = [
+def _prepend_predecessor(reading: Reading, candidates: Sequence[Reading], labels: Sequence[str]) -> Reading:
+    start, until = reading.points[0][0], reading.points[-1][0]
+    predecessors = [
         other
-        for other in named
-        if other.points[0][0] < begins and other.points[-1][0] < until
-        if abs(other.points[-1][0] - begins) <= _HANDED_OVER
-        if all(other.source.labels.get(k) == one.source.labels.get(k) for k in parts)
+        for other in candidates
+        if other.points[0][0] < start and other.points[-1][0] < until
+        if abs(other.points[-1][0] - start) <= _MAX_HANDOVER_SECONDS
+        if all(other.source.labels.get(k) == reading.source.labels.get(k) for k in labels)
     ]
-    if not before:
-        return one
-    longest = max(before, key=lambda other: len(other.points))
-    earlier = [point for point in longest.points if point[0] < begins]
-    return replace(one, points=[*earlier, *one.points], replaced=pod_of(longest.source.labels))
+    if not predecessors:
+        return reading
+    longest = max(predecessors, key=lambda other: len(other.points))
+    earlier = [point for point in longest.points if point[0] < start]
+    return replace(reading, points=[*earlier, *reading.points], replaced=pod_of(longest.source.labels))

@@ -1,4 +1,4 @@
-"""Requests as libraries, meshes and gateways count and time them: histograms, summaries, counters."""
+"""Convert request histograms, summaries and counters from libraries, meshes and gateways into readings."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ from incident_agents.diagnosis.metrics.exporters.series import (
 )
 from incident_agents.diagnosis.metrics.measures import Measure, milliseconds
 
-_SERVED = re.compile(r"http|rpc|request|response|_rq_|handling|latency", re.IGNORECASE)
-_NOT_SERVED = re.compile(
+_REQUEST_METRIC = re.compile(r"http|rpc|request|response|_rq_|handling|latency", re.IGNORECASE)
+_EXCLUDED_METRIC = re.compile(
     r"client|^(?:apiserver|etcd|kubelet|workqueue|rest_client|scheduler|scrape|prometheus|go|jvm|process|storage|cloud)_"
     r"|_(?:size|bytes)(?:_|$)|in_flight|active",
     re.IGNORECASE,
@@ -49,46 +49,46 @@ _FAILED = re.compile(
     re.ASCII,
 )
 _GRPC_OK_BY_NUMBER = ("grpc_status", "rpc_grpc_status_code")
-"""Labels in which 0 means that all is well; elsewhere a code of 0 is a connection that broke."""
+"""Labels in which 0 means OK. In other status labels, 0 means a broken connection."""
 _GRPC_FAILED = frozenset({"2", "4", "8", "13", "14", "15"})
 _QUANTILE = 0.9
 
 
 _Family = defaultdict[str, list[Recorded]]
-"""Of one histogram or summary, by part."""
+"""The series of one histogram or summary, keyed by bucket, sum, count or quantile."""
 
 
 def requests(metrics: ByMetric) -> Taken:
-    """Latency, rate and failures of histograms and summaries; rate and failures of plain counters."""
+    """Yield request rate and error ratio readings, plus latency for histograms and summaries."""
     families: dict[str, _Family] = {}
     for metric, series in metrics.items():
         part = _PART.search(metric)
         base = metric[: part.start()] if part is not None else metric
         quantile = part is None and any("quantile" in s.labels for s in series)
-        if not _SERVED.search(base) or _NOT_SERVED.search(base):
+        if not _REQUEST_METRIC.search(base) or _EXCLUDED_METRIC.search(base):
             continue
         if part is not None or quantile:
             family = families.setdefault(base, defaultdict(list))
             family[part["part"] if part is not None else "quantile"] += series
-        elif _COUNTER.search(metric) and _counts(metric, series):
-            yield [metric], list(_rates(series))
+        elif _COUNTER.search(metric) and _is_counter(metric, series):
+            yield [metric], list(_derive_rates(series))
     for base, family in families.items():
         if family.keys() & {"bucket", "quantile", "count"}:
             names = [base if part == "quantile" else f"{base}_{part}" for part in family]
-            counted = family["count"] or [s for s in family["bucket"] if _bound(s) == float("inf")]
-            yield names, [*_latencies(base, family), *_rates(counted)]
+            counted = family["count"] or [s for s in family["bucket"] if _upper_bound(s) == float("inf")]
+            yield names, [*_derive_latencies(base, family), *_derive_rates(counted)]
 
 
-def _counts(metric: str, series: Sequence[Recorded]) -> bool:
-    """Whether the values only grow, but for restarts: a name without ``_total`` may be that of a rate."""
+def _is_counter(metric: str, series: Sequence[Recorded]) -> bool:
+    """Return True if the metric only increases, apart from resets. A name without ``_total`` may be a rate."""
     if metric.endswith("_total"):
         return True
     steps = [b[1] - a[1] for s in series for a, b in pairwise(s.series.points)]
     return sum(step < 0 for step in steps) * 20 <= len(steps)
 
 
-def _latencies(base: str, family: _Family) -> Iterator[Reading]:
-    """Of each subject: the mean where sum and count are there, else a quantile of the buckets or of the summary."""
+def _derive_latencies(base: str, family: _Family) -> Iterator[Reading]:
+    """Yield each subject's latency: the mean if sum and count exist, otherwise p90 or the nearest quantile."""
     unit = milliseconds(base)
     sums, counts, buckets, quantiles = (by_subject(family[part]) for part in ("sum", "count", "bucket", "quantile"))
     for subject in dict.fromkeys((*sums, *buckets, *quantiles)):
@@ -97,68 +97,70 @@ def _latencies(base: str, family: _Family) -> Iterator[Reading]:
         if subject in sums and subject in counts:
             points, source = ratio(summed(sums[subject]), summed(counts[subject])), sums[subject][0]
         elif subject in buckets:
-            points, source = _of_buckets(buckets[subject]), buckets[subject][-1]
+            points, source = _histogram_quantile(buckets[subject]), buckets[subject][-1]
         elif subject in quantiles:
-            source = min(quantiles[subject], key=lambda s: abs(_number(s.labels.get("quantile")) - _QUANTILE))
+            source = min(quantiles[subject], key=lambda s: abs(_parse_number(s.labels.get("quantile")) - _QUANTILE))
             points = list(source.series.points)
         if source is not None and points:
-            factor = unit or (1e3 if _in_seconds(buckets.get(subject, ())) else 1.0)
+            factor = unit or (1e3 if _is_in_seconds(buckets.get(subject, ())) else 1.0)
             scaled = [(t, v * factor) for t, v in points]
             yield made_of([source], Measure.LATENCY, scaled, "ms")
 
 
-def _in_seconds(buckets: Sequence[Recorded]) -> bool:
-    """The bounds of a histogram without a unit in its name tell: nobody waits for hours, nor counts in microseconds."""
-    finite = [b for s in buckets if (b := _bound(s)) != float("inf")]
+def _is_in_seconds(buckets: Sequence[Recorded]) -> bool:
+    """Return True if the bucket bounds of a histogram without a unit are plausible as seconds."""
+    finite = [b for s in buckets if (b := _upper_bound(s)) != float("inf")]
     return bool(finite) and max(finite) <= 120 and min(finite) < 1
 
 
-def _rates(series: Sequence[Recorded]) -> Iterator[Reading]:
-    for own in by_subject(series).values():
-        if not (total := summed(own)):
+def _derive_rates(series: Sequence[Recorded]) -> Iterator[Reading]:
+    for group in by_subject(series).values():
+        if not (total := summed(group)):
             continue
-        yield made_of(own, Measure.REQUESTS, total, "requests per second")
-        bad = [s for s in own if _failed(s.labels)]
-        if any(key in s.labels for s in own for key in _CODES):
-            failed = dict(summed(bad))
-            yield made_of(bad or own, Measure.ERRORS, [(t, failed.get(t, 0.0) / v) for t, v in total if v > 0], "ratio")
+        yield made_of(group, Measure.REQUESTS, total, "requests per second")
+        errors = [s for s in group if _is_error(s.labels)]
+        if any(key in s.labels for s in group for key in _CODES):
+            failed = dict(summed(errors))
+            yield made_of(
+                errors or group, Measure.ERRORS, [(t, failed.get(t, 0.0) / v) for t, v in total if v > 0], "ratio"
+            )
 
 
-def _failed(labels: Labels) -> bool:
+def _is_error(labels: Labels) -> bool:
     for key in _CODES:
         if value := labels.get(key, ""):
             return value in _GRPC_FAILED if key in _GRPC_OK_BY_NUMBER else _FAILED.fullmatch(value) is not None
     return False
 
 
-def _bound(one: Recorded) -> float:
-    return _number(one.labels.get("le"))
+def _upper_bound(bucket: Recorded) -> float:
+    return _parse_number(bucket.labels.get("le"))
 
 
-def _number(text: str | None) -> float:
+def _parse_number(text: str | None) -> float:
     try:
         return float((text or "").replace("+Inf", "inf"))
     except ValueError:
         return float("inf")
 
 
-def _of_buckets(series: Sequence[Recorded]) -> list[tuple[float, float]]:
-    """The quantile of each interval, by linear interpolation within its bucket, as ``histogram_quantile`` does."""
-    by_bound = grouped(series, _bound)
+def _histogram_quantile(series: Sequence[Recorded]) -> list[tuple[float, float]]:
+    """Compute p90 per interval by linear interpolation within buckets, like ``histogram_quantile``."""
+    by_bound = grouped(series, _upper_bound)
     bounds = sorted(by_bound)
     if len(bounds) < 2 or bounds[-1] != float("inf"):
         return []
-    grown = [dict(summed(by_bound[b])) for b in bounds]
-    found = []
-    for at, total in sorted(grown[-1].items()):
+    bucket_rates = [dict(summed(by_bound[b])) for b in bounds]
+    points = []
+    for at, total in sorted(bucket_rates[-1].items()):
         if total <= 0:
             continue
-        reached = np.maximum.accumulate([g.get(at, 0.0) for g in grown])
-        n = int(np.searchsorted(reached, _QUANTILE * total))
+        cumulative = np.maximum.accumulate([g.get(at, 0.0) for g in bucket_rates])
+        n = int(np.searchsorted(cumulative, _QUANTILE * total))
         if n >= len(bounds) - 1:
-            found.append((at, bounds[-2]))
+            points.append((at, bounds[-2]))
             continue
-        low, below = (bounds[n - 1], float(reached[n - 1])) if n else (0.0, 0.0)
-        within = float(reached[n]) - below
-        found.append((at, low + (bounds[n] - low) * ((_QUANTILE * total - below) / within if within > 0 else 1.0)))
-    return found
+        low, below = (bounds[n - 1], float(cumulative[n - 1])) if n else (0.0, 0.0)
+        within = float(cumulative[n]) - below
+        points.append((at, low + (bounds[n] - low) * ((_QUANTILE * total - below) / within if within > 0 else 1.0)))
+    return points

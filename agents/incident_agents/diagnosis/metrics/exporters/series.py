@@ -1,4 +1,4 @@
-"""Recorded series and what is made of them: subjects, sums of rates, ratios."""
+"""Types and arithmetic for recorded series: grouping by subject, summed rates and ratios."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ Labels = Mapping[str, str]
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """Points of one measure of one subject, and a series (as recorded, under ``name``) that they were made of."""
+    """One measure of one subject over time. ``source`` is an input series, recorded under ``name``."""
 
     measure: Measure
     subject: str
@@ -28,12 +28,12 @@ class Reading:
     name: str
     source: Series
     replaced: str = ""
-    """The pod that the first points are of, when another took its place."""
+    """The predecessor pod that supplied the earliest points, if any."""
 
 
 @dataclass(frozen=True, slots=True)
 class Recorded:
-    """A series; ``name`` is the one it was recorded under, ``metric`` that of the metric."""
+    """A recorded series, with the ``name`` it was saved under and its Prometheus ``metric`` name."""
 
     name: str
     metric: str
@@ -42,18 +42,18 @@ class Recorded:
 
     @property
     def labels(self) -> Labels:
-        """The series'."""
+        """The series' labels."""
         return self.series.labels
 
 
 def made_of(own: Sequence[Recorded], measure: Measure, points: Points, unit: str) -> Reading:
-    """What series of one subject say together; the first stands for them."""
+    """Build a Reading from one subject's series, using the first as its source."""
     return Reading(measure, own[0].subject, points, unit, own[0].name, own[0].series)
 
 
 def metric_of(name: str, series: Series) -> str:
-    """The metric that a series is of: as Prometheus says, else as it was recorded."""
-    return series.labels.get("__name__") or _rated(name) or name
+    """Return a series' metric name from ``__name__``, or else from the name it was saved under."""
+    return series.labels.get("__name__") or _parse_rate_name(name) or name
 
 
 _RATE = re.compile(
@@ -64,97 +64,99 @@ _RATE = re.compile(
 
 
 @lru_cache(maxsize=1000)
-def _rated(name: str) -> str:
-    """The counter of which a saved query is the rate, as people name such files; empty for other names."""
-    found = _RATE.fullmatch(re.sub(r"[-:]", "_", name))
-    return found["counter"] if found is not None and (found["before"] or found["behind"]) else ""
+def _parse_rate_name(name: str) -> str:
+    """Return the counter in a saved rate query's name, such as ``rate_x_total``; empty for other names."""
+    match = _RATE.fullmatch(re.sub(r"[-:]", "_", name))
+    return match["counter"] if match is not None and (match["before"] or match["behind"]) else ""
 
 
-_MOST = 1e18
-"""Seconds since 1970, or values of anything, beyond which figures are broken, and arithmetic with them would be."""
+_MAX_MAGNITUDE = 1e18
+"""Timestamps and values beyond this are corrupt and would break the arithmetic."""
 
 
 def plausible(series: Series) -> Series:
-    """Without broken points, and with times in whole milliseconds; of most series, the series itself."""
-    written = np.asarray(series.points, dtype=np.float64).reshape(-1, 2)
-    times = written[:, 0]
-    if bool((np.abs(written) < _MOST).all() and (times == np.round(times, 3)).all()):
+    """Drop corrupt points and round timestamps to milliseconds. A clean series is returned without copying."""
+    array = np.asarray(series.points, dtype=np.float64).reshape(-1, 2)
+    times = array[:, 0]
+    if bool((np.abs(array) < _MAX_MAGNITUDE).all() and (times == np.round(times, 3)).all()):
         return series
-    kept = ((round(at, 3), value) for at, value in series.points if abs(at) < _MOST and abs(value) < _MOST)
-    return Series(series.labels, tuple(kept))
+    valid = (
+        (round(at, 3), value) for at, value in series.points if abs(at) < _MAX_MAGNITUDE and abs(value) < _MAX_MAGNITUDE
+    )
+    return Series(series.labels, tuple(valid))
 
 
 _COUNTER = re.compile(r"_(?:total|count|sum|bucket)$")
-_OF_TIME = re.compile(r"second|_time|duration|_sum$|_ms_|cpu")
-"""All other counters count things, of which there are no parts."""
-_FALLS = 0.1
-"""Of all steps: a counter falls when its program starts anew, and then only."""
+_TIME_COUNTER = re.compile(r"second|_time|duration|_sum$|_ms_|cpu")
+"""Counters of time, the only ones that can have fractional values."""
+_MAX_RESET_RATIO = 0.1
+"""Fraction of decreasing steps at which a series is not a counter, since counters only fall on restart."""
 
 
 def as_counters(name: str, group: Sequence[Series]) -> Sequence[Series]:
-    """Rates that were saved under the name of their counter are added up again, so that all is read alike.
+    """Integrate rates that were saved under a counter's name, so that all counters can be treated alike.
 
-    ``rate(some_total[5m])`` is what people ask for and keep; its answer has lost the label ``__name__``.
+    Users typically save the result of ``rate(x_total[5m])``, which has no ``__name__`` label.
     """
-    if any("__name__" in one.labels for one in group):
+    if any("__name__" in series.labels for series in group):
         return group
-    if _rated(name):
-        return [Series(one.labels, _added_up(one.points)) for one in group]
+    if _parse_rate_name(name):
+        return [Series(series.labels, _integrate(series.points)) for series in group]
     if not _COUNTER.search(name):
         return group
-    values = [np.asarray([value for _, value in one.points]) for one in group]
-    steps = np.concatenate([np.diff(own) for own in values] or [np.empty(0)])
-    parts = not _OF_TIME.search(name) and any((own != np.round(own)).any() for own in values)
-    if not parts and (not len(steps) or np.count_nonzero(steps < 0) < _FALLS * len(steps)):
+    values = [np.asarray([value for _, value in series.points]) for series in group]
+    steps = np.concatenate([np.diff(array) for array in values] or [np.empty(0)])
+    fractional = not _TIME_COUNTER.search(name) and any((array != np.round(array)).any() for array in values)
+    if not fractional and (not len(steps) or np.count_nonzero(steps < 0) < _MAX_RESET_RATIO * len(steps)):
         return group
-    return [Series(one.labels, _added_up(one.points)) for one in group]
+    return [Series(series.labels, _integrate(series.points)) for series in group]
 
 
-def _added_up(points: Points) -> tuple[tuple[float, float], ...]:
+def _integrate(points: Points) -> tuple[tuple[float, float], ...]:
     times, values = samples(points)
-    grown = np.cumsum(np.diff(times, prepend=times[:1]) * values)
-    return tuple(zip(times.tolist(), grown.tolist(), strict=True))
+    totals = np.cumsum(np.diff(times, prepend=times[:1]) * values)
+    return tuple(zip(times.tolist(), totals.tolist(), strict=True))
 
 
-_PODS = (
+_POD_LABELS = (
     "exported_pod", "pod", "k8s_pod_name", "pod_name", "kubernetes_pod_name", "container_label_io_kubernetes_pod_name",
 )  # fmt: skip
-"""Where the first is there, the second is the exporter's own."""
+"""Pod labels in order of precedence. If ``exported_pod`` is present, ``pod`` is the exporter."""
 
 
 def pod_of(labels: Labels) -> str:
-    """The pod that a series names, or the empty string."""
-    return next((labels[key] for key in _PODS if labels.get(key)), "")
+    """Return the pod name in a series' labels, or an empty string."""
+    return next((labels[key] for key in _POD_LABELS if labels.get(key)), "")
 
 
 Taken = Iterator[tuple[Iterable[str], list[Reading]]]
-"""Names of metrics that were understood, and what was made of them."""
+"""Pairs of consumed metric names and the readings derived from them."""
 ByMetric = Mapping[str, Sequence[Recorded]]
 
 
 def by_subject(series: Iterable[Recorded]) -> dict[str, list[Recorded]]:
-    """What a mesh reports twice counts once, as the side that answers saw it."""
-    known = grouped((one for one in series if one.subject), lambda one: one.subject)
-    return {subject: _one_side(group) for subject, group in known.items()}
+    """Group series by subject. If a mesh reports both sides of a call, use only the server side."""
+    groups = grouped((entry for entry in series if entry.subject), lambda entry: entry.subject)
+    return {subject: _prefer_server_side(group) for subject, group in groups.items()}
 
 
-def _one_side(group: list[Recorded]) -> list[Recorded]:
+def _prefer_server_side(group: list[Recorded]) -> list[Recorded]:
     for label, side in (("reporter", ("destination", "waypoint")), ("direction", ("inbound",))):
-        answering = [s for s in group if s.labels.get(label) in side]
-        group = answering or group
+        server_side = [s for s in group if s.labels.get(label) in side]
+        group = server_side or group
     return group
 
 
 def summed(series: Iterable[Recorded]) -> list[tuple[float, float]]:
-    """What counters grow by per second, together."""
-    found: dict[float, float] = {}
-    for one in series:
-        for at, rate in rates(one.series.points):
-            found[at] = found.get(at, 0.0) + rate
-    return sorted(found.items())
+    """Return the sum of the counters' per-second rates."""
+    totals: dict[float, float] = {}
+    for entry in series:
+        for at, rate in rates(entry.series.points):
+            totals[at] = totals.get(at, 0.0) + rate
+    return sorted(totals.items())
 
 
 def ratio(part: Points, whole: Points) -> list[tuple[float, float]]:
-    """Point by point, where the whole is not nothing."""
-    below = dict(whole)
-    return [(at, value / below[at]) for at, value in part if below.get(at, 0.0) > 0]
+    """Divide two series point by point, skipping times without a positive denominator."""
+    denominators = dict(whole)
+    return [(at, value / denominators[at]) for at, value in part if denominators.get(at, 0.0) > 0]
