@@ -22,13 +22,15 @@ _NAME_SUFFIX = (
 )
 
 
-def _build_name_pattern(name: str, lookbehind: str = "") -> str:
+def _any_case(name: str, lookbehind: str = "") -> str:
     """Build a case-insensitive pattern for a name. A leading character class is much faster than IGNORECASE."""
     return f"[{name[0]}{name[0].upper()}]{lookbehind}(?i:{name[1:]})"
 
 
-NAME = f"(?:{'|'.join([*map(_build_name_pattern, ANYWHERE), *(_build_name_pattern(name, '(?<![A-Za-z].)') for name in ALONE)])}){_NAME_SUFFIX}"
-_PASSWORD = f"(?:{'|'.join([*map(_build_name_pattern, ('password', 'passwd', 'passphrase')), _build_name_pattern('pwd?', '(?<![A-Za-z].)')])})"
+_WORD_START = "(?<![A-Za-z].)"
+_NAMES = [*map(_any_case, ANYWHERE), *(_any_case(name, _WORD_START) for name in ALONE)]
+NAME = f"(?:{'|'.join(_NAMES)}){_NAME_SUFFIX}"
+_PASSWORD = f"(?:{'|'.join([*map(_any_case, ('password', 'passwd', 'passphrase')), _any_case('pwd?', _WORD_START)])})"
 
 _WORDS = (
     r"true|false|yes|no|null|nil|none|undefined|unset|empty|missing|required|invalid|incorrect|wrong|expired|expires"
