@@ -72,7 +72,7 @@ def test_what_the_operator_took_back_is_told_as_the_persons_wish():
     assert "Deployment/shop/web  changed by Incident Commander" in night.says()
     kept = {"metadata": {"name": ATTEMPTS_CONFIG_MAP}, "data": {"attempts": to_text([undone], at)}}
     night.world.apply(CONFIG_MAP, "incident-commander", kept)
-    assert "Deployment/shop/web  taken back for ann@example.org by Incident Commander" in night.says()
+    assert "Deployment/shop/web  reverted for ann@example.org by Incident Commander" in night.says()
     change, *_ = json.loads(night.says("deployment/web", "-o", "json"))["changes"]
     assert (change["tool"], change["undoneFor"]) == ("Incident Commander", "ann@example.org")
 

@@ -20,7 +20,7 @@ def refused() -> Shop:
 
 def test_a_pod_that_the_webhook_left_without_its_role_needs_no_more_rights() -> None:
     top = refused().diagnose().hypotheses[0]
-    assert "made without the role of ServiceAccount orders" in top.summary
+    assert "created without the role of ServiceAccount orders" in top.summary
     assert "pod-identity-webhook" in top.facts["remedy"]
 
 

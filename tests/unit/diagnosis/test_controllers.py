@@ -89,7 +89,7 @@ def test_one_that_complains_of_nothing_is_left_alone(said: str) -> None:
 
 @pytest.mark.parametrize(
     ("servers", "advice"),
-    [([], "Install what serves such figures"), (platform("metrics-server", "metrics-server:1")[0], "does not reach")],
+    [([], "Install a metrics API provider"), (platform("metrics-server", "metrics-server:1")[0], "cannot reach")],
 )
 def test_an_autoscaler_without_figures_is_told_who_should_serve_them(servers: list[Object], advice: str) -> None:
     made = shop()

@@ -68,4 +68,4 @@ def test_a_release_that_leaves_too_little_memory_is_seen_by_the_pods_it_replaced
     found = made.diagnose(series={"jvm_gc_pause_seconds_sum": [before, after]})
     top = found.hypotheses[0]
     assert (top.cause, top.confidence >= BAR) == (Cause.MEMORY_LIMIT_TOO_LOW, True), told(found)
-    assert "orders-7f9c5d8b6d-x7k2p, which it replaced" in top.evidence[0].value
+    assert "replaced pod orders-7f9c5d8b6d-x7k2p" in top.evidence[0].value

@@ -166,7 +166,7 @@ def test_an_alert_without_a_figure_says_no_more_than_that_the_volume_fills() -> 
     asked = incident("KubePersistentVolumeFillingUp")
     asked.spec.alerts[0].labels["persistentvolumeclaim"] = "data"
     top = diagnose(evidence(db, *objects), asked, NOW).hypotheses[0]
-    assert "is nearly full, says alert KubePersistentVolumeFillingUp" in top.summary
+    assert "is nearly full, according to alert KubePersistentVolumeFillingUp" in top.summary
     assert "usedPercent" not in top.facts
 
 

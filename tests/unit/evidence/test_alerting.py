@@ -104,7 +104,7 @@ class TestSources:
         prometheus = Prometheus(sources_up=([KUBELET], [KUBELET]), scraped_for=([{}], []))
         assert (
             await self.lost("namespace:throttled:ratio > 1", prometheus)
-            == "namespace:throttled:ratio is recorded no more"
+            == "namespace:throttled:ratio is no longer recorded"
         )
 
     async def test_nothing_that_is_up_proves_nothing(self) -> None:

@@ -24,7 +24,7 @@ def test_the_last_who_wrote_content_is_named():
 
 def test_tools_are_named_as_people_know_them():
     found = [tool(m) for m in ("kubectl-client-side-apply", "kubectl-edit", "argocd-controller", "my-operator", "")]
-    assert found == ["kubectl apply", "kubectl edit", "Argo CD", "my-operator", "somebody"]
+    assert found == ["kubectl apply", "kubectl edit", "Argo CD", "my-operator", "an unknown client"]
 
 
 def test_neither_its_making_nor_the_address_of_its_load_balancer_alters_a_service():

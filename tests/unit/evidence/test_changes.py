@@ -65,7 +65,7 @@ def test_a_rollout_and_its_crash_stand_in_the_order_of_time() -> None:
     kinds_of_entries = [c.symptom for c in told]
     assert kinds_of_entries.index(False) < kinds_of_entries.index(True)
     assert told[-1].text == "alert Down"
-    assert any("ended: Error" in c.text or "exit code" in c.text for c in told if c.symptom)
+    assert any("terminated: Error" in c.text or "exit code" in c.text for c in told if c.symptom)
 
 
 def test_an_edit_is_told_with_who_and_when_and_creation_is_no_edit() -> None:
@@ -152,7 +152,7 @@ class TestDifferences:
         assert differences(annotated(**new), annotated(**old)) == []
         assert differences(annotated(**new), annotated()) == []
         assert differences(annotated(**{"checksum/config": "a"}), annotated(**{"checksum/config": "b"})) == [
-            "checksum/config: other content of a ConfigMap or Secret"
+            "checksum/config: ConfigMap or Secret content changed"
         ]
         assert differences(annotated(team="a"), annotated(team="b")) == ["annotation team: a → b"]
 

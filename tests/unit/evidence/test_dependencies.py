@@ -92,7 +92,7 @@ def test_arguments_name_what_is_called_as_well() -> None:
 def test_the_words_say_what_is_called_and_nothing_of_the_address() -> None:
     caller = pod("web", ("DB_URL", "postgres://me:secret@db:5432/shop"))
     (link,) = found(workload("web"), caller, workload("db"), pod("db"), service("db"))[1:]
-    words = "it was given the address of the Service db"
+    words = "it is configured with the address of the Service db"
     assert link == Link("Deployment/shop/web", "Deployment/shop/db", Relation.CALLS, words)
 
 

@@ -103,7 +103,7 @@ async def test_all_that_one_user_may_not_do_is_one_gap() -> None:
     refuse = {kind: Forbidden(said.format(kind.plural)) for kind in (kinds.SERVICE, kinds.EVENT, kinds.NODE)}
     found = await gather(TARGET, cluster=FakeCluster(WEB, refuse=refuse), metrics=None, clock=FakeClock(), namespace=NS)
     (gap,) = [gap for gap in found.gaps if "Forbidden" in gap]
-    assert gap.endswith(": Forbidden: user ann may not list this")
+    assert gap.endswith(": Forbidden: user ann lacks list permission")
     assert all(name in gap for name in ("services in shop", "events in shop", "nodes"))
 
 
@@ -111,7 +111,7 @@ async def test_what_does_not_answer_in_time_is_a_gap() -> None:
     cluster = FakeCluster(WEB, SICK, hang=[kinds.REPLICA_SET])
     limits = Limits(seconds=1)  # what does answer must be in time on a busy machine, too
     found = await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS, limits=limits)
-    assert any(gap.startswith("replicasets.apps in shop") and "no answer within 1 s" in gap for gap in found.gaps)
+    assert any(gap.startswith("replicasets.apps in shop") and "no response within 1 s" in gap for gap in found.gaps)
     assert found.asked(kinds.DEPLOYMENT)
 
 
@@ -135,7 +135,7 @@ async def test_a_slow_clock_of_a_rehearsal_ends_gathering_as_well() -> None:
     cluster = FakeCluster(WEB, SICK)
     found = await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(step=4), namespace=NS)
     assert len(cluster.calls) <= 3
-    assert any("the 10 s for gathering are over" in gap for gap in found.gaps)
+    assert any("timed out after 10 s" in gap for gap in found.gaps)
 
 
 async def test_what_one_node_does_not_hand_out_is_one_gap_and_what_never_was_is_none() -> None:
@@ -146,7 +146,7 @@ async def test_what_one_node_does_not_hand_out_is_one_gap_and_what_never_was_is_
     cluster = FakeCluster(WEB, RS, SICK, WELL, logs={**away, **never})
     found = await gather(TARGET, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS)
     (gap,) = [gap for gap in found.gaps if "log" in gap]
-    assert gap.endswith("/web: node 10.0.0.5 does not hand out its logs: i/o timeout")
+    assert gap.endswith("/web: cannot fetch logs from node 10.0.0.5: i/o timeout")
 
 
 async def test_what_the_api_server_does_not_answer_is_one_gap_without_its_addresses() -> None:
@@ -190,7 +190,7 @@ async def test_too_many_objects_are_cut_with_the_targets_and_the_sick_ones_kept(
     names = [p["metadata"]["name"] for p in found.of(kinds.POD)]
     assert len(names) == 10
     assert SICK["metadata"]["name"] in names
-    assert any(gap.startswith("pods: 10 of 61") for gap in found.gaps)
+    assert any(gap.startswith("pods: only 10 of 61") for gap in found.gaps)
 
 
 async def test_bytes_calls_and_concurrency_are_bounded() -> None:
@@ -202,7 +202,7 @@ async def test_bytes_calls_and_concurrency_are_bounded() -> None:
     assert len(cluster.calls) <= 24
     assert cluster.most_running <= 3
     assert len(found.gaps) <= limits.gaps + 1
-    assert any("bound of 24 calls" in gap for gap in found.gaps)
+    assert any("limit of 24 requests" in gap for gap in found.gaps)
 
 
 async def test_polling_reads_the_target_and_its_pods_only() -> None:
@@ -288,7 +288,7 @@ async def test_of_very_many_series_some_are_kept_and_the_rest_is_a_gap() -> None
     cluster = FakeCluster(WEB)
     found = await gather(TARGET, cluster=cluster, metrics=metrics, clock=FakeClock(), namespace=NS, limits=limits)
     assert len(found.series["request_rate"]) == 1
-    assert any("1 of 3 series were looked at" in gap and "request_rate" in gap for gap in found.gaps)
+    assert any("1 of 3 series were analysed" in gap and "request_rate" in gap for gap in found.gaps)
 
 
 class TestLogsOfALiveCluster:
@@ -301,11 +301,11 @@ class TestLogsOfALiveCluster:
     async def test_an_end_that_fills_the_bound_of_lines_is_told(self) -> None:
         (gap,) = await self.gaps("a\n" * 20, Limits(log_lines=20))
         name = SICK["metadata"]["name"]
-        assert gap == f"log of shop/{name}/web (previous): the last 20 lines were read; what stands before is not seen"
+        assert gap == f"log of shop/{name}/web (previous): only the last 20 lines were read"
 
     async def test_the_kubelets_answer_that_it_has_none_is_no_log(self) -> None:
         (gap,) = await self.gaps("unable to retrieve container logs for containerd://43d0733203c94c91\n", Limits())
-        assert gap.endswith("(previous): the kubelet has it no more")
+        assert gap.endswith("(previous): no longer available from the kubelet")
 
     async def test_an_end_that_fills_the_bound_of_bytes_is_told_and_its_first_line_may_not_be_one(self) -> None:
         text = "lf of a line\n" + "b" * 50 + "\n"
@@ -369,7 +369,7 @@ class TestCustomResources:
         found = await gather(None, cluster=cluster, metrics=None, clock=FakeClock(), namespace=NS, limits=limits)
         assert "list widgets.example.com shop None" in cluster.calls
         assert sum("cloud.example" in call for call in cluster.calls) == 4
-        assert "custom resources: 26 of 31 kinds were not asked for" in found.gaps
+        assert "custom resources: 26 of 31 kinds were skipped (limit reached)" in found.gaps
 
     async def test_what_may_not_be_read_is_a_gap_and_worth_no_second_look(self) -> None:
         widget, store = custom("Widget"), custom("Store")

@@ -174,7 +174,7 @@ def test_a_stateful_set_keeps_a_change_from_its_pods_while_one_fails(
     member = pod(db, "0", crash_looping(restarts=5))
     member["metadata"]["labels"]["controller-revision-hash"] = revision
     said = held_up(db, evidence(db, member).objects, NOW - timedelta(seconds=seconds), NOW)
-    assert ("somebody deletes" in said) is held
+    assert ("rollout is blocked" in said) is held
 
 
 def stateful_set(*, ready: int = 3, updated: int = 3, **spec: object) -> Object:

@@ -16,11 +16,11 @@ URL = f'Get "https://10.0.0.5:10250/containerLogs/shop/{POD}/web?limitBytes=9&ta
     [
         (
             f'{ASKED}500 InternalError: {URL}": dial tcp 10.0.0.5:10250: connect: connection refused',
-            "node 10.0.0.5 does not hand out its logs: connection refused",
+            "cannot fetch logs from node 10.0.0.5: connection refused",
         ),
         (
             f"{ASKED}500 Unknown: Get https://worker-1:10250/containerLogs/a/b/c: remote error: tls: internal error",
-            "node worker-1 does not hand out its logs: remote error: tls: internal error",
+            "cannot fetch logs from node worker-1: remote error: tls: internal error",
         ),
         (f'{ASKED}404 NotFound: pods "{POD}" not found', f'pods "{POD}" not found'),
         ("not in the bundle", "not in the bundle"),

@@ -90,7 +90,7 @@ def test_strings_are_read_with_the_escapes_of_go(written: str, text: str) -> Non
      "a * on (x) group_right (up @ end())", "sum by (a{}) (b)"],
 )  # fmt: skip
 def test_what_cannot_be_read_with_certainty_is_refused_with_its_place(wrong: str) -> None:
-    with pytest.raises(QueryRefused, match=r"cannot be read at .*(character \d+|its end)"):
+    with pytest.raises(QueryRefused, match=r"cannot parse PromQL at .*(character \d+|end of input)"):
         narrowed(wrong, EAST)
 
 

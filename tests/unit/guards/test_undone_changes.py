@@ -23,7 +23,7 @@ def written(minutes_ago: float, by: str = FIELD_MANAGER_EXECUTOR, name: str = "w
 
 def test_the_undo_and_not_the_fix_is_for_a_person() -> None:
     undo, fix = attributed([written(9.99), written(10.2)], [UNDONE])
-    assert Edited(undo, None).said == "taken back for ann by Incident Commander"
+    assert Edited(undo, None).said == "reverted for ann by Incident Commander"
     assert Edited(fix, None).said == "changed by Incident Commander"
 
 

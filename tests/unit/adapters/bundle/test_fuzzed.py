@@ -174,5 +174,5 @@ def test_huge_lists_are_read_to_the_bound_and_the_rest_is_named(tmp_path: Path) 
     crowd = [pod(RS, f"p{n:05}", running()) for n in range(600)]
     limits = replace(RECORDED_LIMITS, objects_per_kind=500)
     found = read_evidence(bundle(tmp_path, WEB, RS, node(), *crowd, SICK), limits=limits)
-    assert any("pods: 500 of 601 were looked at" in gap for gap in found.gaps)
+    assert any("pods: only 500 of 601 were analysed" in gap for gap in found.gaps)
     assert any(p["metadata"]["name"] == SICK["metadata"]["name"] for p in found.objects["pods"])

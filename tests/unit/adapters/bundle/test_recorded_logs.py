@@ -58,7 +58,7 @@ class TestWhatWasNotSeen:
         refusal = "unable to retrieve container logs for containerd://43d0733203c94c91"
         found = read_evidence(recorded(tmp_path, [refusal]))
         assert not found.logs
-        assert gaps_about(found, "(previous): the kubelet has it no more")
+        assert gaps_about(found, "(previous): no longer available from the kubelet")
         assert read_evidence(recorded(tmp_path / "other", [refusal, "ERROR it said"])).logs
 
     def test_lines_that_were_only_counted_are(self, tmp_path: Path) -> None:
@@ -66,7 +66,7 @@ class TestWhatWasNotSeen:
         left_out = 3000 - len(found.logs[0].lines)
         (gap,) = gaps_about(found, "log of")
         assert gap.startswith(f"log of {NS}/{NAME}/web (previous) ({left_out:,} of 3,000 lines): only counted")
-        assert "the first record of each kind and the end were read line by line" in gap
+        assert "the first record of each pattern were analysed" in gap
 
     def test_bytes_that_were_not_read_are(self, tmp_path: Path) -> None:
         limits = replace(LIMITS, log_file_bytes=200_000)
@@ -85,7 +85,7 @@ class TestWhatWasNotSeen:
         (root / LOG).write_bytes(b"start\n" + bytes(range(10)) * 4 + b"\nend\n")
         found = read_evidence(root)
         assert found.logs[0].lines == ("start", "end")
-        assert gaps_about(found, "(1 of 3 lines): not text")
+        assert gaps_about(found, "(1 of 3 lines): skipped because the content is not UTF-8")
 
     def test_nothing_at_all_of_a_log_of_zeros_is_seen(self, tmp_path: Path) -> None:
         root = recorded(tmp_path, ["x"])
@@ -146,7 +146,7 @@ class TestManyLogs:
             write(root, f"logs/{NS}/p{n}/web.log", "x\n" * 5000)
         found = read_evidence(root, limits=replace(LIMITS, logs_kept_bytes=400_000))
         assert sum(len(log.lines) for log in found.logs) < 4000
-        (gap,) = gaps_about(found, "only counted")
+        (gap,) = gaps_about(found, "counted but not analysed")
         assert gap.count("log of shop/p") == 20
 
     def test_when_the_time_is_over_the_end_of_each_is_read(self, tmp_path: Path) -> None:

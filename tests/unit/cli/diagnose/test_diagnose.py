@@ -440,7 +440,7 @@ class TestALiveNamespace:
         log = {(SICK["metadata"]["name"], "web", True): "panic: no rate\n" + "bye\n" * 1999}
         cluster = FakeCluster(WEB, RS, SICK, node(), logs=log)
         shown = " ".join(run("-n", NS, "-o", "wide", cluster=cluster).stdout.split())
-        assert "the last 2,000 lines were read; what stands before is not seen" in shown
+        assert "only the last 2,000 lines were read" in shown
         assert "panic: no rate" in shown
 
     def test_a_target_that_does_not_exist_is_not_found(self) -> None:
@@ -456,7 +456,7 @@ class TestALiveNamespace:
         refuse = {kind: Forbidden('User "ann" cannot list') for kind in (kinds.POD, kinds.NAMESPACE)}
         done = run("-n", NS, cluster=FakeCluster(WEB, refuse=refuse))
         assert done.exit_code == 4
-        assert "user ann may not list this" in " ".join(done.stdout.split())
+        assert "user ann lacks list permission" in " ".join(done.stdout.split())
 
     def test_a_healthy_target_is_called_healthy(self) -> None:
         rs = replica_set(WELL, "6d4b75cb6d", ready=2)

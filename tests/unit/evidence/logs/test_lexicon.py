@@ -62,7 +62,7 @@ def test_each_meaning_has_a_reader() -> None:
 
 
 def test_a_meaning_that_no_phrase_has_is_refused_by_name() -> None:
-    with pytest.raises(KeyError, match="no phrase means ReadOnyl"):
+    with pytest.raises(KeyError, match="unknown log pattern category ReadOnyl"):
         lexicon.phrases("ReadOnyl")
 
 

@@ -83,7 +83,7 @@ def test_case_matters_where_a_phrase_says_so(line: str, expected: bool) -> None:
 
 
 def test_a_phrase_without_plain_text_is_refused() -> None:
-    with pytest.raises(ValueError, match="no text stands in all that"):
+    with pytest.raises(ValueError, match="has no required literal"):
         Phrases([r"\d+"]).search("17")
 
 
