@@ -54,6 +54,8 @@ class Workup:
     verdict: Verdict
     diagnosis: Diagnosis
     effects: Sequence[frozenset[int]]
+    findings: Sequence[Finding | None] = ()
+    """The finding behind each hypothesis; None for ``Unknown``."""
 
 
 def diagnose(evidence: Evidence, incident: Incident | None, now: datetime) -> Diagnosis:
@@ -97,7 +99,7 @@ def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Wor
         healthy=healthy,
         explained=True if healthy and all_explained(case) else None,
     )
-    return Workup(case, found, verdict, diagnosis, [_explained(f, findings) for f in findings])
+    return Workup(case, found, verdict, diagnosis, [_explained(f, findings) for f in findings], findings)
 
 
 def _explained(cause: Finding | None, findings: Sequence[Finding | None]) -> frozenset[int]:

@@ -8,6 +8,7 @@ from typing import Protocol
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.measures import Measure
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.config_edits import describe_helm_upgrade, edited, needs_start, outdated
 from incident_agents.diagnosis.topology.makers import avoided, handover, take_back
 from incident_agents.diagnosis.workload import Workload
@@ -91,10 +92,14 @@ class Finding:
 
     analyser: str = ""
     """Name of the question that it answers."""
+    reason_is_guess: bool = False
+    """The underlying reason in the summary is inferred from timing alone, so reports name no object to change."""
+    quote: str = ""
+    """The application's error message, if the summary does not quote it directly after its first colon."""
 
     def shown(self) -> Finding:
         """With the words of others as they may stand in it: in one line, and not endless."""
-        facts = {name: clean_line(value)[:LONGEST] for name, value in self.facts.items()}
+        facts = {name: truncate_fact(value) for name, value in self.facts.items()}
         return replace(self, summary=shortened(clean_line(self.summary), _SUMMARY), facts=facts)
 
     @property
@@ -112,6 +117,13 @@ class Analyser(Protocol):
     def analyse(self, case: Case, /) -> Iterable[Finding]:
         """What there is to say to the question."""
         ...
+
+
+def truncate_fact(value: str) -> str:
+    """Return the value as one line within the length limit of a fact. A Remedy keeps its fields."""
+    if isinstance(value, Remedy):
+        return value.transform(truncate_fact)
+    return clean_line(value)[:LONGEST]
 
 
 def of_object(
@@ -166,7 +178,7 @@ def of_workload(
     released = workload.recent_rollout and bool(cause.record.brought_by)
     if maker is not None:
         helps = take_back(maker) if released else handover(maker, cause)
-        told = {"remedy": helps, "avoid": avoided(maker, workload.object)}
+        told = {"remedy": Remedy(helps, target=reference(maker)), "avoid": avoided(maker, workload.object)}
         remedy = {name: value for name, value in told.items() if value and name in KNOWN[cause]}
         if maker is not workload.object:
             summary = f"{summary}; {workload.ref} is made from {reference(maker)}"
@@ -187,5 +199,5 @@ def or_undo(finding: Finding, words: str, workload: Workload) -> Finding:
     """With advice that goes on with a rollback by hand; not of what keeps data or others make, nor half a command."""
     plain = workload.kind == "Deployment" and workload.maker is None and not has_claims(workload.object)
     whole = f"{words} Or roll it back: kubectl rollout undo {workload.short} -n {workload.namespace}"
-    remedy = whole if plain and len(whole) <= LONGEST else words[:LONGEST]
+    remedy = Remedy.of(words).with_text(whole if plain and len(whole) <= LONGEST else words[:LONGEST])
     return replace(finding, facts={**finding.facts, "remedy": remedy}, takes_back=True)

@@ -94,8 +94,15 @@ def _pairs(findings: Sequence[Finding]) -> Iterator[tuple[int, int]]:
 def _said(finding: Finding) -> _Said:
     """What others say in it, and what it says is missing."""
     quoted = [one.value for one in finding.evidence if one.kind in (CitationKind.LOG, CitationKind.EVENT)]
-    missing = finding.summary if finding.cause is Cause.CONFIG_MISSING else ""
+    missing = _missing_config_terms(finding) if finding.cause is Cause.CONFIG_MISSING else ""
     return _Said(" ".join((*quoted, missing)), " ".join((*(gist(one, _QUOTED) for one in quoted), missing)))
+
+
+def _missing_config_terms(finding: Finding) -> str:
+    """Return the missing Secret, ConfigMap or key in the form of an API error, so that it is matched like one."""
+    facts = finding.facts
+    sources = (kind for kind in ("secret", "configMap") if kind in facts)
+    return " ".join(f"{kind} {facts[kind]} {facts.get('key', 'not found')}" for kind in sources)
 
 
 def _known(case: Case, finding: Finding) -> _Known:

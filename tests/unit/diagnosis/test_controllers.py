@@ -60,7 +60,7 @@ def test_new_nodes_stay_empty_because_who_opens_them_cannot_sign_in() -> None:
     objects, logs = platform("acme-cloud-controller-manager", "acme/ccm:1", *[UNSIGNED] * 4)
     top = first(*objects, logs=logs, nodes=(node(), tainted(UNOPENED)))
     assert (top.cause, top.object and top.object.name) == (Cause.APPLICATION_ERROR, "acme-cloud-controller-manager")
-    assert "valid one into Secret cloud-account" in top.facts["remedy"]
+    assert "Secret cloud-account" in top.facts["remedy"]
 
 
 def test_who_opens_them_is_switched_off() -> None:

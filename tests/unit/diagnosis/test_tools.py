@@ -7,6 +7,7 @@ import re
 import pytest
 
 from incident_agents.diagnosis.analysers.custom.tools import known, remedy, resumption
+from incident_agents.diagnosis.remedy import Remedy
 from tests.unit.diagnosis.custom_resources import resource
 
 SHOWN = 256
@@ -24,7 +25,7 @@ def test_each_entry_names_its_source_and_fits_where_it_is_shown(kind: str) -> No
         re.compile(one["says"])
         values = dict.fromkeys(re.compile(one["says"]).groupindex, "x" * 20)
         names = {"name": "checkout-frontend", "namespace": "shop-production", "kind": kind}
-        assert len(one["do"].format_map(values | names)) < SHOWN
+        assert len(Remedy(one["do"], explanation=one.get("explanation", "")).format_map(values | names)) < SHOWN
 
 
 def test_another_group_with_a_kind_of_that_name_is_another_kind() -> None:

@@ -9,6 +9,7 @@ from incident_agents.diagnosis.complaints.lead import Lead, lead_of
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.reasons.meanings import with_meaning
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import Told, first_of, possible_in
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import fields
@@ -52,7 +53,9 @@ def completed(case: Case, finding: Finding) -> Finding:
         chosen = finding.cause in (Cause.CRASH_LOOP, Cause.CRON_JOB_FAILING)  # their last words stand there already
         summary = finding.summary if quoted or chosen else f"{finding.summary}; it says: {words}{told.meaning}"
         return replace(
-            finding, summary=with_meaning(summary, told.advice["remedy"]), facts={**finding.facts, **told.advice}
+            finding,
+            summary=with_meaning(summary, Remedy.of(told.advice["remedy"])),
+            facts={**finding.facts, **told.advice},
         )
     if finding.cause is Cause.DEPENDENCY_SLOW and finding.facts.get("reason"):
         helps = _OF_OUTSIDE.get(finding.facts["reason"], "").format(finding.facts.get("dependency", "it")[:80])

@@ -11,6 +11,7 @@ from incident_agents.diagnosis.complaints.heard import Complaint, Source, heard
 from incident_agents.diagnosis.complaints.settings import setting
 from incident_agents.diagnosis.complaints.signs import signs, weigh
 from incident_agents.diagnosis.finding import LONGEST
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_commander.evidence.logs.gist import gist
@@ -102,11 +103,17 @@ def remedy(case: Case, complaint: Complaint) -> str:
     helps = next((words for sign, words in _HELPS.items() if sign in told), "Follow it up")
     workload = case.by_ref.get(str(complaint.about))
     if _ROW_TWICE.search(complaint.words):
-        helps = "A client writes a row that is there already; if that is not meant, have it check first, or upsert"
+        helps = Remedy(
+            explanation="A client writes a row that is there already;",
+            action="if that is not meant, have it check first, or upsert",
+        )
     elif helps == _HELPS["refusal"] and _OBJECTS.search(complaint.words):
         helps = "Correct what it objects to"
     elif "taken" in told and workload is not None and len(workload.living) > 1:
-        helps = f"Scale {workload.short} to one replica, or give each replica its own: {len(workload.living)} share one"
+        helps = Remedy(
+            f"Scale {workload.short} to one replica, or give each replica its own: {len(workload.living)} share one",
+            target=workload.short,
+        )
     known = setting(case, workload, complaint.words) if workload is not None else ""
     if not known and "outdated" in told and workload is not None and workload.image:
         known = f"image {workload.image}"

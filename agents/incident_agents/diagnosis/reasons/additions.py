@@ -8,6 +8,7 @@ from incident_agents.diagnosis.absence import all_read
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.reason import Reason
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -64,9 +65,11 @@ def _default(case: Case, workload: Workload, spec: Object, said: str) -> Reason 
         return None
     name, request = fields.text(without, "name"), fields.text(without, "resources", "requests", resource)
     lacking = f"container {name} has no {resource} limit of its own"
-    remedy = (
-        f"Set resources.limits.{resource} of container {name} in {workload.short}"
-        f"{f' (at least its request, {request})' if request else ''}, or change the default of the LimitRange."
+    remedy = Remedy(
+        f"Set resources.limits.{resource} of container {name} in "
+        f"{workload.short}{f' (at least its request, {request})' if request else ''}, or change "
+        "the default of the LimitRange.",
+        target=workload.short,
     )
     for limits in (one for one in case.evidence.of(kinds.LIMIT_RANGE) if fields.namespace(one) == workload.namespace):
         for n, item in enumerate(fields.items(limits, "spec", "limits")):

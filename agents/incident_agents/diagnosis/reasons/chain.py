@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from incident_agents.diagnosis.case import Case
-from incident_agents.diagnosis.finding import LONGEST, Finding
+from incident_agents.diagnosis.finding import Finding, truncate_fact
 from incident_agents.diagnosis.ranking import BAR
 from incident_agents.diagnosis.reasons.additions import added
 from incident_agents.diagnosis.reasons.callee_words import callee_words
@@ -22,6 +21,7 @@ from incident_agents.diagnosis.reasons.reason import Reason
 from incident_agents.diagnosis.reasons.settings import complained_of
 from incident_agents.diagnosis.reasons.units import slip
 from incident_agents.diagnosis.reasons.unknown_words import unknown_words
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import first_of, possible_in
 from incident_agents.diagnosis.symptoms.store_errors import CAUSES
 from incident_commander.api.causes import Cause
@@ -29,8 +29,6 @@ from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import gist
 
-_OF_ROOM = re.compile(r"\b(?:enlarge|expand)\b", re.IGNORECASE)
-"""In the advice for a program that has none left."""
 _EFFECT = 160
 """Characters of what it leads to."""
 
@@ -43,10 +41,13 @@ def followed(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
 def _deeper(case: Case, finding: Finding, others: Sequence[Finding]) -> Finding:
     reasons = list(_reasons(case, finding, others))[::-1]
     before = _before(case, finding) if not reasons else None
-    summary = with_meaning(finding.summary, finding.facts.get("remedy", "")) if not reasons else finding.summary
+    summary = (
+        with_meaning(finding.summary, Remedy.of(finding.facts.get("remedy", ""))) if not reasons else finding.summary
+    )
     if reasons:
-        likely = "" if all(reason.sure for reason in reasons) else "probably "
-        summary = f"{'; '.join(with_meaning(one.words, one.remedy) for one in reasons)}; {likely}therefore {summary}"
+        finding = replace(finding, reason_is_guess=not all(reason.sure for reason in reasons))
+        chain = "; ".join(with_meaning(reason.words, Remedy.of(reason.remedy)) for reason in reasons)
+        summary = f"{chain}; {'probably ' if finding.reason_is_guess else ''}therefore {summary}"
     if before is not None:
         summary = f"{summary}; before that, {before.words}"
     if effect := _effect(finding, others):
@@ -55,9 +56,9 @@ def _deeper(case: Case, finding: Finding, others: Sequence[Finding]) -> Finding:
     helps = next((r.remedy for r in reasons if r.remedy), "") or ("" if "remedy" in facts else _known(finding, others))
     back = facts.get("recentRollout") == "true" and "servedRevision" in facts and "remedy" not in facts
     if back and any(reason.lasting for reason in reasons):
-        facts["lasting"] = helps[:LONGEST]
+        facts["lasting"] = truncate_fact(helps)
     elif helps and "remedy" in KNOWN[finding.cause]:
-        facts["remedy"] = helps[:LONGEST]
+        facts["remedy"] = truncate_fact(helps)
         finding = replace(finding, takes_back=False)
     cited = [cited for reason in reasons for cited in reason.evidence]
     own = [*finding.evidence, *(before.evidence if before is not None else ())]
@@ -70,7 +71,7 @@ def _known(finding: Finding, effects: Sequence[Finding]) -> str:
         return naming.facts.get("remedy", "")
     if finding.cause is Cause.VOLUME_FULL:
         own = (one for one in effects if one.cause is Cause.APPLICATION_ERROR and one.about & finding.about)
-        return next((helps for one in own if _OF_ROOM.search(helps := one.facts.get("remedy", ""))), "")
+        return next((helps for one in own if Remedy.of(helps := one.facts.get("remedy", "")).expands_volume), "")
     if finding.cause not in CAUSES.values():
         return ""
     said = {one.value for one in finding.evidence if one.kind is CitationKind.LOG}
@@ -118,7 +119,7 @@ def _reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> Iterato
 def _effect(finding: Finding, others: Sequence[Finding]) -> str:
     """What others say of the same object, which does not do its work: the reason why anybody was called."""
     if (naming := _naming(finding, others)) is not None:
-        words = naming.summary.partition(": ")[2].removeprefix("the application says ") or naming.summary
+        words = naming.quote or naming.summary.partition(": ")[2] or naming.summary
         known = first_of(possible_in(words.lower()), words)
         return f"{naming.object} says {gist(words, _EFFECT, about=known.said.re if known is not None else None)}"
     own = {str(finding.object)} | {ref for ref in finding.about if ref.startswith("Service/")}

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.reason import Reason
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 
 
@@ -21,5 +22,5 @@ def last_words(finding: Finding, others: Sequence[Finding]) -> Reason | None:
     return Reason(
         said.summary,
         said.evidence[:2],
-        f"Correct ConfigMap {source}, or take its change back. {helps}",
+        Remedy(f"Correct ConfigMap {source}, or take its change back. {helps}", target=f"ConfigMap/{source}"),
     )

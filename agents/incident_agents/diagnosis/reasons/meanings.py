@@ -4,20 +4,21 @@ from __future__ import annotations
 
 import re
 
-_EXPLAINS = re.compile(
-    r"(?:The|An?|Its?|This|That|There|Two|All|One|Another|No|(?:Some|No)(?:body|thing)) (?:[^\s:;]+ ){2,24}?[^\s:;]+?"
-    r"(?=: (?!true|false|\d)|; |\. [A-Z])"
-)
-"""A first clause that has a subject: an instruction begins with its verb."""
+from incident_agents.diagnosis.remedy import Remedy
+from incident_agents.diagnosis.stored_advice import parse_explanation
+
+_COMMON_OPENER = re.compile(r"(?:The|An?|Its?|This|That|There|Two|All|One|Another|(?:Some|No)(?:body|thing)?) ")
+"""First words that are safe to lowercase. Any other may be a product name."""
 _WORD = re.compile(r"[a-z][\w-]{3,}")
 """A name with hyphens is one."""
 
 
 def with_meaning(words: str, remedy: str) -> str:
     """The words alone, where the remedy begins with what to do, or with what they mostly say themselves."""
-    found = _EXPLAINS.match(remedy)
-    clause = found[0] if found is not None else ""
+    clause = remedy.explanation.rstrip(".:;") if isinstance(remedy, Remedy) else parse_explanation(remedy)
     own, said = set(_WORD.findall(clause.lower())), set(_WORD.findall(words.lower()))
     if 2 * len(own - said) <= len(own):
         return words
-    return f"{words.removesuffix('.')}; that means: {clause[0].lower()}{clause[1:]}"
+    if _COMMON_OPENER.match(clause):
+        clause = clause[0].lower() + clause[1:]
+    return f"{words.removesuffix('.')}; that means: {clause}"

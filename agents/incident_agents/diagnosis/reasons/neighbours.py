@@ -9,6 +9,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.changes import last_change
 from incident_agents.diagnosis.reasons.reason import Reason
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.nodes import placed
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
@@ -54,8 +55,11 @@ def filler(case: Case, finding: Finding) -> Reason | None:
     return Reason(
         f"{writer.workload.ref} keeps its files on the disk of {name} ({writer.path})",
         (writer.cited,),
-        f"Have {writer.workload.short} write less, or move it away from {name}, to another node or a disk of its own: "
-        f"it fills {writer.path} there.",
+        Remedy(
+            f"Have {writer.workload.short} write less, or move it away from {name}, to another node "
+            f"or a disk of its own: it fills {writer.path} there.",
+            target=writer.workload.short,
+        ),
         writer.workload,
         sure=False,
     )
@@ -65,7 +69,7 @@ def _is_known(finding: Finding) -> bool:
     """Whether it says itself which pod or container uses most."""
     named = finding.facts.get("remedy", "")
     users = (ref.rpartition("/")[2] for ref in finding.about if ref.startswith("Pod/"))
-    return "of container " in named or any(name in named for name in users)
+    return bool(Remedy.of(named).target) or any(name in named for name in users)
 
 
 def _writers(case: Case, node: str) -> Iterator[_Writer]:

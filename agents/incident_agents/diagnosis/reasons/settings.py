@@ -10,6 +10,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.changes import ago
 from incident_agents.diagnosis.reasons.reason import Reason
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import CitationKind
@@ -72,7 +73,9 @@ def complained_of(case: Case, finding: Finding) -> Reason | None:
     return Reason(
         f"{source}{written} is not accepted",
         (citing.of_object(source.object, edit.path),) if edit is not None else (),
-        "" if finding.facts.get("remedy") else f"Correct or remove in {source} what its last line names{tail}",
+        ""
+        if finding.facts.get("remedy")
+        else Remedy(f"Correct or remove in {source} what its last line names{tail}", target=str(source)),
         sure=meant is not None,
     )
 

@@ -9,11 +9,13 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
 from incident_agents.diagnosis.reasons.reason import Reason
 from incident_commander.api.causes import Cause
+from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import citing, fields
 
 _TOO_LITTLE = (Cause.MEMORY_LIMIT_TOO_LOW, Cause.RESOURCE_LIMIT_REACHED, Cause.ADMISSION_REFUSED)
 _TOO_MUCH = (Cause.UNSCHEDULABLE_RESOURCES, Cause.QUOTA_EXCEEDED, Cause.ADMISSION_REFUSED)
 _WRITTEN = re.compile(r"(?P<number>\d{1,6})(?P<unit>m|Mi?|Gi?|)")
+_EPHEMERAL = re.compile(r"ephemeral(?: local)? ?storage")
 _CORES = 100
 _GIB = 256
 """So many, for one container, are more often a slip than meant."""
@@ -29,7 +31,7 @@ def slip(case: Case, finding: Finding) -> Reason | None:
     holder, base = workload.object, "spec.template.spec"
     if not fields.items(holder, *base.split("."), "containers") and workload.pods:
         holder, base = workload.pods[0], "spec"
-    about = finding.summary.lower().replace("ephemeral local storage", "ephemeral-storage")
+    about = _resource_mentions(finding)
     for n, container in enumerate(fields.items(holder, *base.split("."), "containers")):
         for part in ("limits", "requests"):
             before = fields.mapping(workload.previous_container(fields.text(container, "name")), "resources", part)
@@ -46,6 +48,15 @@ def slip(case: Case, finding: Finding) -> Reason | None:
                         lasting=True,
                     )
     return None
+
+
+def _resource_mentions(finding: Finding) -> str:
+    """Return the facts and Kubernetes messages that name the resources a finding is about, in lower case."""
+    if finding.cause is Cause.MEMORY_LIMIT_TOO_LOW:
+        return "memory"
+    messages = (c.value for c in finding.evidence if c.kind is not CitationKind.OBJECT or c.path.endswith("message"))
+    text = " ".join((finding.facts.get("resource", ""), finding.facts.get("reason", ""), *messages))
+    return _EPHEMERAL.sub("ephemeral-storage", text.lower())
 
 
 def _meant(cause: Cause, part: str, resource: str, written: str, was: str) -> tuple[str, str] | None:

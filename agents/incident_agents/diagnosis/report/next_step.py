@@ -5,17 +5,29 @@ from __future__ import annotations
 import json
 import shlex
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
+from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.api.incident import Incident
 from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
-from incident_commander.planning.template import GO_BACK, expand, goes_back, values_of
+from incident_commander.planning.template import GO_BACK, expand, goes_back, references, values_of
 
 _UNNUMBERED = "Go back by one revision: kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
 _RELABEL = "Make them equal: the selector is ${facts.selector}; ${facts.near}."
 _COMMAND = ": kubectl "
+_TARGET_FACTS = {
+    Cause.CONFIG_MISSING: {"configMap": "ConfigMap/", "secret": "Secret/"},
+    Cause.CONFIGURATION_CHANGED: {"changedConfigMap": "ConfigMap/"},
+    Cause.DATABASE_CREDENTIALS_INVALID: {"dependency": ""},
+    Cause.NETWORK_POLICY_BLOCKS: {"networkPolicy": "NetworkPolicy/"},
+    Cause.REMOVED_BY_CONTROLLER: {"remover": ""},
+    Cause.SERVICE_PROTOCOL_MISMATCH: {"service": "Service/"},
+    Cause.TRAFFIC_SURGE: {"client": ""},
+}
+"""The facts that name the target of a cause's default next steps, each with the prefix that makes it ``Kind/name``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,9 +36,11 @@ class NextStep:
 
     words: str
     command: str = ""
+    remedy: Remedy | None = field(default=None, compare=False)
+    """The typed advice. None for a stored hypothesis, which has only text."""
 
 
-def next_step(hypothesis: Hypothesis) -> NextStep | None:
+def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextStep | None:
     """The first of what is known to help whose facts are all there; None where nothing is."""
     values = values_of(Incident(), hypothesis) | _near_miss(hypothesis)
     for text in _texts(hypothesis):
@@ -36,10 +50,21 @@ def next_step(hypothesis: Hypothesis) -> NextStep | None:
             if text in (GO_BACK, _UNNUMBERED):
                 said += _afterwards(hypothesis, values)
             quoted = {name: shlex.quote(value) for name, value in values.items()}
-            return NextStep(said, f"kubectl {expand(command, quoted)}") if colon else NextStep(said)
+            remedy = _build_remedy(finding, text, said) if finding is not None else None
+            return NextStep(said, f"kubectl {expand(command, quoted)}" if colon else "", remedy)
         except Refusal:
             continue
     return None
+
+
+def _build_remedy(finding: Finding, template: str, text: str) -> Remedy:
+    """Return the typed advice for the selected template, whose expansion is ``text``."""
+    for fact in ("remedy", "lasting"):
+        if f"facts.{fact}" in references(template):
+            return Remedy.of(finding.facts[fact])
+    prefixes = _TARGET_FACTS.get(finding.cause, {}) if template in finding.cause.record.next_steps else {}
+    targets = (prefix + finding.facts[fact] for fact, prefix in prefixes.items() if finding.facts.get(fact))
+    return Remedy(text, target=next(targets, ""))
 
 
 def _afterwards(hypothesis: Hypothesis, values: dict[str, str]) -> str:

@@ -135,8 +135,9 @@ def _roots(workup: Workup) -> tuple[list[Root], list[Hypothesis]]:
             told |= {n, *effects}
             cause = hypotheses[n]
             explained = [hypotheses[m] for m in effects]
-            step = next_step(cause)
-            where = to_change(workup.case, cause, step)
+            finding = workup.findings[n] if workup.findings else None
+            step = next_step(cause, finding)
+            where = None if finding is not None and finding.reason_is_guess else to_change(workup.case, cause, step)
             who = mender(cause, workup.case)
             roots.append(Root(cause, explained, pointed(step, where), avoided(cause), who, where))
     return roots, [hypotheses[n] for n in places if n not in told]

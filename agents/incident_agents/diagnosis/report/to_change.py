@@ -7,10 +7,12 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.remedy import WORKLOAD_SECRET, Remedy
 from incident_agents.diagnosis.report.next_step import NextStep
+from incident_agents.diagnosis.stored_advice import parse_targets
 from incident_agents.diagnosis.topology.inputs import Input, inputs
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -21,15 +23,7 @@ from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.ports import Object
 
-_ELSE = re.compile(r"\. |[,;] or ")
-"""Where the first thing that is advised ends."""
-_ASIDE = re.compile(r"\([^()]*\)")
-_ACTED_ON = re.compile(
-    r"\b(?P<how>Create|Correct|Restart|Scale|Slow|Have|Give|in|into|to|of|at) "
-    r"(?P<kind>[A-Z]\w+)[ /](?:(?P<place>[a-z0-9-]+)/)?(?P<name>[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?)"
-)
-"""How advice speaks of an object that it has changed, and not of one that it only mentions."""
-_SOME_SECRET = re.compile(r"\b(?:into|Make|with) (?:its|the) Secret\b")
+_TARGET = re.compile(r"(?P<kind>\w+)[ /](?:(?P<place>[^/]+)/)?(?P<name>[^/]+)")
 _NAME = 253
 _FACTS = {"secret": kinds.SECRET, "configMap": kinds.CONFIG_MAP}
 _OF_ADDRESSES = (Cause.DEPENDENCY_ADDRESS_WRONG, Cause.GATEWAY_MISROUTED, Cause.SERVICE_WRONG_PORT)
@@ -57,12 +51,14 @@ class ToChange:
 
 def to_change(case: Case, cause: Hypothesis, step: NextStep | None) -> ToChange | None:
     """None where it is the object of the cause, where that is restarted or rolled back, or where nothing tells."""
-    if step is None or "; probably therefore " in cause.summary:
+    if step is None:
         return None
-    advice = _ELSE.split(_ASIDE.sub("", step.words), maxsplit=1)[0]
-    found = _one(_advised(case, cause, advice))
+    remedies = [step.remedy] if step.remedy is not None else parse_targets(step.words, cause.summary)
+    if remedies is None:
+        return None
+    found = _one(_advised(case, cause, remedies))
     if found is None and "kubectl rollout" not in f"{step.words} {step.command}":
-        meant = _secrets(case, cause) if _SOME_SECRET.search(advice) else ()
+        meant = _secrets(case, cause) if any(remedy.target == WORKLOAD_SECRET for remedy in remedies) else ()
         found = _one(_cited(case, cause)) or _one(_said(case, cause)) or _one(meant)
     return found if found is not None and str(found.object) != str(cause.object) else None
 
@@ -78,7 +74,7 @@ def pointed(step: NextStep | None, found: ToChange | None) -> NextStep | None:
     key = f", key {found.key}" if found.key else ""
     read = f" (read as {found.read_as})" if found.read_as not in ("", found.key) else ""
     place = f"It stands in {found.object.kind} {found.object.name}{key}{read}"
-    return NextStep(f"{place}. {step.words}", step.command)
+    return replace(step, words=f"{place}. {step.words}")
 
 
 def _one(ties: Iterable[ToChange]) -> ToChange | None:
@@ -88,10 +84,12 @@ def _one(ties: Iterable[ToChange]) -> ToChange | None:
     return found[0] if len({one.key for one in found}) == 1 else ToChange(found[0].object)
 
 
-def _advised(case: Case, cause: Hypothesis, advice: str) -> Iterator[ToChange]:
+def _advised(case: Case, cause: Hypothesis, remedies: Iterable[Remedy]) -> Iterator[ToChange]:
     """The first that the advice has changed, of those that were read or that pods refer to."""
     place = cause.object.namespace or "" if cause.object is not None else ""
-    for named in _ACTED_ON.finditer(advice):
+    for remedy in remedies:
+        if (named := _TARGET.fullmatch(remedy.target)) is None:
+            continue
         referred = [
             ToChange(_ref(kind, place, named["name"]), cause.facts.get("key", ""))
             for fact, kind in _FACTS.items()
@@ -103,7 +101,7 @@ def _advised(case: Case, cause: Hypothesis, advice: str) -> Iterator[ToChange]:
             for one in own
             if _is(named, one.kind.kind, one.name)
         ]
-        read = (one for objects in case.evidence.objects.values() for one in objects if named["how"] != "Create")
+        read = (one for objects in case.evidence.objects.values() for one in objects if not remedy.creates_target)
         alike = [one for one in read if _is(named, fields.text(one, "kind"), fields.name(one))]
         near = [one for one in alike if fields.namespace(one) == (named["place"] or place)]
         if found := referred or given or [ToChange(target_of(one)) for one in near or alike]:
@@ -150,7 +148,8 @@ def _secrets(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
     for pod, _, own in _speakers(case, cause):
         held = (one for one in own if one.kind is kinds.SECRET)
         yield from (_of(pod, one) for one in held if not login or not one.key or _LOGIN.search(one.read_as))
-    words = _WORD.findall(cause.summary) if cause.cause is Cause.VOLUME_MOUNT_FAILED else ()
+    text = " ".join((cause.summary, *(cited.value for cited in cause.evidence)))
+    words = _WORD.findall(text) if cause.cause is Cause.VOLUME_MOUNT_FAILED else ()
     for volume in (one for one in case.evidence.of(kinds.PERSISTENT_VOLUME) if fields.name(one) in words):
         for field in ("nodeStageSecretRef", "nodePublishSecretRef"):
             if ref := fields.strings(volume, "spec", "csi", field):

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.makers import custom
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -53,7 +54,11 @@ def analyse(case: Case) -> Iterator[Finding]:
             if application
             else ""
         )
-        unsaid = {"remedy": f"Its conditions say what is left in it: kubectl describe namespace {name}"}
+        unsaid = {
+            "remedy": Remedy(
+                explanation="Its conditions say what is left in it:", action=f"kubectl describe namespace {name}"
+            )
+        }
         yield of_object(
             Cause.NAMESPACE_TERMINATING,
             namespace,
@@ -103,8 +108,10 @@ def _remedy(reason: str) -> dict[str, str]:
     if (silent := _SILENT.search(reason)) is not None:
         name = f"{silent['version']}.{silent['group']}"
         return {
-            "remedy": f"Nobody serves that API: bring its server back, or, if it was removed for good: "
-            f"kubectl delete apiservice {name}"
+            "remedy": Remedy(
+                explanation="Nobody serves that API:",
+                action=f"bring its server back, or, if it was removed for good: kubectl delete apiservice {name}",
+            )
         }
     if (held := _HELD.search(reason)) is not None:
         return {

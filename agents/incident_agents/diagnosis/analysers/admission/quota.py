@@ -12,6 +12,7 @@ from incident_agents.diagnosis.analysers.admission.pod_refusals import never_mad
 from incident_agents.diagnosis.analysers.scheduling import filters
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.configuration import given
 from incident_agents.diagnosis.topology.names import in_cluster, passes_on
 from incident_agents.diagnosis.topology.routes import routed
@@ -76,7 +77,10 @@ def _finding(case: Case, workload: Workload, message: str, citation: Citation) -
             )
     else:
         why = f"they must specify {match['what']}"
-        facts["remedy"] = f"Set {match['what']} for each container of {workload.short}, or defaults by a LimitRange."
+        facts["remedy"] = Remedy(
+            f"Set {match['what']} for each container of {workload.short}, or defaults by a LimitRange.",
+            target=workload.short,
+        )
     found = of_workload(
         Cause.QUOTA_EXCEEDED,
         workload,

@@ -12,6 +12,7 @@ from incident_agents.diagnosis.analysers.custom.remarks import remarks
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case, grouped
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.stores import behind_service
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -139,9 +140,10 @@ def _remedy(call: _Call, behind: Workload | None, configuration: Object | None, 
         first = "Renew its certificate, then restart it" if _OLD.search(call.why) else new
         return f"{first}: {restart}. If it is still refused, renew certificate and caBundle together."
     if behind.ready and _UNHEARD.search(call.why):
-        return (
-            f"Let the control plane reach the pods of {behind.short}: "
-            "a firewall or a NetworkPolicy may close the port of the webhook."
+        return Remedy(
+            f"Let the control plane reach the pods of {behind.short}: a firewall or a "
+            "NetworkPolicy may close the port of the webhook.",
+            target=behind.short,
         )
     first = f"Mend {behind.short} in namespace {behind.namespace} first: {behind.health.message[:60]}"
     return f"{first}. If it cannot start for want of its own webhook: {without}" if without else first

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.scalings import scalings
 from incident_agents.diagnosis.symptoms.suffering import felt
 from incident_agents.diagnosis.topology.makers import custom
@@ -83,7 +84,7 @@ def _undone(case: Case, hpa: Object, scaled: Object, tug: _Tug) -> Finding:
         facts={
             "hpa": fields.name(hpa),
             "reason": "ReplicasContested",
-            "remedy": remedy.format(short=short),
+            "remedy": Remedy(remedy.format(short=short), target=short),
             "avoid": "more replicas by hand, or a restart: they are taken back as well",
         },
         about=[scaled, syncs],
@@ -121,8 +122,11 @@ def _beside_vertical(case: Case, by_target: Mapping[str, Sequence[Object]]) -> I
                         "hpa": fields.name(hpa),
                         "vpa": name,
                         "reason": "SameMetric",
-                        "remedy": f"Set updateMode Off in VerticalPodAutoscaler {name}, or have it control what the "
-                        "HPA does not follow (controlledResources).",
+                        "remedy": Remedy(
+                            f"Set updateMode Off in VerticalPodAutoscaler {name}, or have it control "
+                            "what the HPA does not follow (controlledResources).",
+                            target=f"VerticalPodAutoscaler/{name}",
+                        ),
                     },
                     about=[workload, hpa],
                 )

@@ -9,6 +9,7 @@ from dataclasses import replace
 from incident_agents.diagnosis.analysers.batch.contested import contested
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_agents.diagnosis.topology.controllers import without_figures
 from incident_agents.diagnosis.topology.injectors import annotation
@@ -187,9 +188,10 @@ def _never(case: Case, budget: Object, covered: Sequence[Object]) -> tuple[str, 
     loosened = f"set maxUnavailable: 1 in {name} instead of minAvailable"
     remedy = f"{loosened[0].upper()}{loosened[1:]}: one pod at a time may then go."
     if wanted == 1:
-        remedy = (
-            f"Scale {whose} to 2 while nodes are drained, if it can run so; else {loosened}, and accept the short "
-            "outage."
+        remedy = Remedy(
+            f"Scale {whose} to 2 while nodes are drained, if it can run so; else {loosened}, and "
+            "accept the short outage.",
+            target=whose,
         )
     return f"it wants {least} available, and {whose} has {wanted}", remedy
 
@@ -248,16 +250,18 @@ def _cannot_scale(case: Case, hpa: Object, at: int, condition: dict[str, object]
         parts = (fields.text(hpa, "spec", "scaleTargetRef", part) for part in ("kind", "name"))
         scaled_ref = "/".join(filter(None, parts)) or "what it scales"
         setting = f"annotation {marked}" if marked else f"resources.requests.{unset['resource']}"
-        facts["remedy"] = (
-            f"Set {setting} for container {unset['container']} of {scaled_ref}, or have "
-            "the HPA measure one container (type ContainerResource)."
+        facts["remedy"] = Remedy(
+            f"Set {setting} for container {unset['container']} of {scaled_ref}, or have the HPA "
+            "measure one container (type ContainerResource).",
+            target=scaled_ref,
         )
     elif remedy := _other_server(case, message) or served or advice_about(message).get("remedy"):
         facts["remedy"] = remedy
     elif "<unknown>" in message:
-        facts["remedy"] = (
-            "It gets no figures. If kubectl top pods fails too, install or mend metrics-server; else each container "
-            "needs a request for what is measured. kubectl describe hpa says which."
+        facts["remedy"] = Remedy(
+            explanation="It gets no figures.",
+            action="If kubectl top pods fails too, install or mend metrics-server; else each container "
+            "needs a request for what is measured. kubectl describe hpa says which.",
         )
     told = ("reason", "message") if reason else ("message",)
     found = of_object(
@@ -321,8 +325,11 @@ def _counts_others(case: Case, hpa: Object, workload: Workload, other: Workload,
         facts={
             "hpa": fields.name(hpa),
             "reason": "PodsOfOthers",
-            "remedy": f"Give the pods of {other.short} other labels than {labels}; until then a request for "
-            f"{unset['resource']} in container {unset['container']} helps.",
+            "remedy": Remedy(
+                f"Give the pods of {other.short} other labels than {labels}; until then a "
+                f"request for {unset['resource']} in container {unset['container']} helps.",
+                target=other.short,
+            ),
             "avoid": f"a change of {workload.short}: its own pods have requests",
         },
         about=[hpa, workload, other],

@@ -13,6 +13,7 @@ from incident_agents.diagnosis.analysers.batch.time_zones import by_another_cloc
 from incident_agents.diagnosis.analysers.custom.ties import made_with
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.alerts import alerted
 from incident_agents.diagnosis.symptoms.exit_reason import exit_reason
 from incident_agents.diagnosis.symptoms.log_highlights import last_words, quote
@@ -61,15 +62,23 @@ def analyse(case: Case) -> Iterator[Finding]:
             yield found
 
 
-_MISSED_STARTS = (
-    "Set startingDeadlineSeconds of CronJob {name} (as 200): with more than 100 missed starts none is made without it."
+_MISSED_STARTS = Remedy(
+    "Set startingDeadlineSeconds of CronJob {name} (as 200): with more than 100 missed starts none is made without it.",
+    target="CronJob/{name}",
 )
 _NOT_STARTED = {
     "TooManyMissedTimes": _MISSED_STARTS,
     "FailedNeedsStart": _MISSED_STARTS,  # until Kubernetes 1.21
-    "InvalidSchedule": 'Correct spec.schedule of CronJob {name}: five fields, as "0 3 * * *".',
-    "UnparseableSchedule": 'Correct spec.schedule of CronJob {name}: five fields, as "0 3 * * *".',
-    "UnknownTimeZone": "Correct spec.timeZone of CronJob {name}: a name of the time zone database, as Europe/Berlin.",
+    "InvalidSchedule": Remedy(
+        'Correct spec.schedule of CronJob {name}: five fields, as "0 3 * * *".', target="CronJob/{name}"
+    ),
+    "UnparseableSchedule": Remedy(
+        'Correct spec.schedule of CronJob {name}: five fields, as "0 3 * * *".', target="CronJob/{name}"
+    ),
+    "UnknownTimeZone": Remedy(
+        "Correct spec.timeZone of CronJob {name}: a name of the time zone database, as Europe/Berlin.",
+        target="CronJob/{name}",
+    ),
 }
 """By reasons of the controller:
 https://github.com/kubernetes/kubernetes/blob/master/pkg/controller/cronjob/cronjob_controllerv2.go"""
@@ -89,7 +98,9 @@ def _unstarted(case: Case, cron_job: Object) -> Finding | None:
     if told is None and not late:
         return None
     words = f"its startingDeadlineSeconds is {deadline}, and the controller looks every ten"
-    remedy = f"Raise startingDeadlineSeconds of CronJob {name} to 60 or more, or leave it out."
+    remedy = Remedy(
+        f"Raise startingDeadlineSeconds of CronJob {name} to 60 or more, or leave it out.", target=f"CronJob/{name}"
+    )
     evidence = [citing.of_object(cron_job, "spec.startingDeadlineSeconds")]
     if told is not None:
         words = clean_line(fields.text(told, "message"))[:300]
@@ -125,8 +136,11 @@ def _piled_up(case: Case, cron_job: Object) -> Finding | None:
         evidence=[citing.of_object(cron_job, "status.active"), citing.of_object(cron_job, "spec.schedule")],
         facts={
             "cronJob": name,
-            "remedy": f"Set concurrencyPolicy: Forbid in CronJob {name}, or have it start less often; then delete the "
-            "runs that nobody needs.",
+            "remedy": Remedy(
+                f"Set concurrencyPolicy: Forbid in CronJob {name}, or have it start less "
+                "often; then delete the runs that nobody needs.",
+                target=f"CronJob/{name}",
+            ),
         },
         about=waiting,
     )

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.ports import Object
@@ -37,7 +38,10 @@ def by_another_clock(cron_job: Object) -> Finding | None:
         evidence=[citing.of_object(cron_job, "spec.schedule")],
         facts={
             "reason": "TimeZone",
-            "remedy": f"Set timeZone: {zone} in the spec of CronJob {name} (Kubernetes 1.27 or later); before, write "
-            "the schedule in UTC.",
+            "remedy": Remedy(
+                f"Set timeZone: {zone} in the spec of CronJob {name} (Kubernetes 1.27 or "
+                "later); before, write the schedule in UTC.",
+                target=f"CronJob/{name}",
+            ),
         },
     )

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from incident_agents.diagnosis.finding import LONGEST
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
@@ -74,7 +75,7 @@ def _by_product(own: Mapping[str, Any], obj: Object, said: str) -> dict[str, str
     found = {fact: _named(text, obj) for fact, text in advice_about(said).items()}
     again = _filled(own["again"], obj) if found and "again" in own and not _LIMITED.search(said) else ""
     then = f"{found['remedy'].rstrip('.')}. Then: {again}" if again else ""
-    return {**found, "remedy": then} if 0 < len(then) <= LONGEST else found
+    return {**found, "remedy": Remedy.of(found["remedy"]).with_text(then)} if 0 < len(then) <= LONGEST else found
 
 
 def _named(advice: str, obj: Object) -> str:
@@ -84,10 +85,11 @@ def _named(advice: str, obj: Object) -> str:
     return named if len(named) <= LONGEST else advice
 
 
-def _first(entries: Iterable[Mapping[str, str]], obj: Object, said: str) -> dict[str, str]:
+def _first(entries: Iterable[Mapping[str, Any]], obj: Object, said: str) -> dict[str, str]:
     for one in entries:
         if (match := re.search(one["says"], said, re.IGNORECASE)) is not None:
-            found = {"remedy": one["do"], "avoid": one.get("avoid", "")}
+            typed = {key: one[key] for key in Remedy.__slots__ if key in one}
+            found = {"remedy": Remedy(one["do"], **typed), "avoid": one.get("avoid", "")}
             return {fact: _filled(text, obj, match.groupdict()) for fact, text in found.items() if text}
     return {}
 

@@ -13,6 +13,7 @@ from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.analysers.custom.ties import resources, ties
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.controllers import keepers
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -60,9 +61,10 @@ def _second(case: Case, obj: Object) -> tuple[int, str, str, Workload | None] | 
             if other is None or holder.startswith(f"{keeper.name}-"):
                 continue
             why = f"{keeper.ref} waits for lease {fields.name(lease)}, which {other.ref} has"
-            remedy = (
-                f"Give {keeper.short} a lease of its own: another leader election ID or namespace, as its chart has "
-                f"it; or let {other.short} serve all namespaces."
+            remedy = Remedy(
+                f"Give {keeper.short} a lease of its own: another leader election ID or "
+                f"namespace, as its chart has it; or let {other.short} serve all namespaces.",
+                target=keeper.short,
             )
             return _KNOWN, why, remedy, keeper
     return None

@@ -16,6 +16,7 @@ from incident_agents.diagnosis.analysers.infrastructure.controllers import await
 from incident_agents.diagnosis.analysers.infrastructure.systemd_units import stopped
 from incident_agents.diagnosis.case import Case, grouped, once
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.topology.nodes import known, on_node, touched
@@ -107,9 +108,10 @@ def _finding(case: Case, signs: list[_Sign]) -> Finding:
             f"Give {name} the operating system of the others: an old kernel lacks what network plugins need."
         )
     if _UNSET.search(top.words):
-        facts["remedy"] = (
-            f"No network plugin has set itself up on {name}: install one (Calico, Cilium, Flannel), or see why its pod "
-            "there does not run: it writes /etc/cni/net.d."
+        facts["remedy"] = Remedy(
+            explanation=f"No network plugin has set itself up on {name}:",
+            action="install one (Calico, Cilium, Flannel), or see why its pod there does not run: it "
+            "writes /etc/cni/net.d.",
         )
     if top.remedy:
         facts["remedy"] = top.remedy

@@ -10,6 +10,7 @@ from datetime import timedelta
 from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.case import Case, grouped
 from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.remedy import WORKLOAD_SECRET, Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about, first_of, possible_in
 from incident_agents.diagnosis.topology.controllers import (
     AUTOSCALER,
@@ -149,7 +150,11 @@ def _complaint(case: Case, workload: Workload, often: int) -> _Complaint | None:
 def _finding(case: Case, workload: Workload, said: _Complaint, waits: Sequence[_Wait]) -> Finding:
     pod = next(pod for pod in workload.living if fields.name(pod) == said.log.pod)
     secrets = _secrets(workload)
-    remedy = said.advice["remedy"].replace("its Secret", f"Secret {secrets[0]}" if secrets else "its Secret")
+    remedy = Remedy.of(said.advice["remedy"])
+    if secrets and remedy.target == WORKLOAD_SECRET:
+        remedy = remedy.with_target(f"Secret/{secrets[0]}").with_text(
+            f"{remedy} The controller uses Secret {secrets[0]}."
+        )
     refused = _refused(case, waits, said.line)
     finding = of_workload(
         Cause.APPLICATION_ERROR,

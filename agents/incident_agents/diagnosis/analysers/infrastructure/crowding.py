@@ -13,6 +13,7 @@ from dataclasses import dataclass, replace
 from incident_agents.diagnosis.analysers.infrastructure.node_notes import with_nodes
 from incident_agents.diagnosis.case import Case, grouped
 from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -100,11 +101,14 @@ def _blamed(case: Case, finding: Finding, name: str, many: int) -> Finding:
 def _remedy(node: str, who: Workload | None, *, dead: bool) -> str:
     whom = f"{who.short} in {who.namespace}" if who is not None else f"who has them on {node} (ps -eLf)"
     if dead:
-        return (
-            f"Restart {whom}: it leaves dead processes behind. Give it an init that reaps them: tini, or "
-            "shareProcessNamespace."
+        return Remedy(
+            f"Restart {whom}: it leaves dead processes behind. Give it an init that reaps them: "
+            "tini, or shareProcessNamespace.",
+            target=whom,
         )
-    return f"Restart {whom}, and find what it never gives back; podPidsLimit keeps a pod from taking all."
+    return Remedy(
+        f"Restart {whom}, and find what it never gives back; podPidsLimit keeps a pod from taking all.", target=whom
+    )
 
 
 def _by_figures(case: Case, node: str, resource: str, dead: _Crowder | None) -> _Crowder | None:

@@ -167,8 +167,7 @@ def _finding(case: Case, node: Object, error: KnownError, cited: list[Citation])
 def _facts(error: KnownError, node: str) -> dict[str, str]:
     """What is known of it; ``node`` is empty where nobody names it."""
     facts = {"node": node, "reason": error.name, "remedy": remedy_on(error, node)}
-    short = "Disk" if "disk" in error.words else "PID" if "process numbers" in error.words else "Memory"
-    return facts | {"resource": error.resource, "avoid": error.avoid, "condition": f"{short}Pressure"}
+    return facts | {"resource": error.resource, "avoid": error.avoid, "condition": error.condition}
 
 
 def _unknown_to_api(listened: Listened) -> bool:

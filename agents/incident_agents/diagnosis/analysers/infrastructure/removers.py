@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.analysers.infrastructure.churn import restless
 from incident_agents.diagnosis.case import Case, grouped
 from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.endpoints import ready
 from incident_agents.diagnosis.topology.ingresses import leading_to
 from incident_agents.diagnosis.workload import Workload
@@ -76,8 +77,9 @@ _REMEDIES = (
         "Put its manifest back into Git, or turn pruning off for it; then let the tool apply it again.",
     ),
 )
-_OTHERWISE = (
-    "Change the rule of {remover} that takes it, or take {name} out of that rule; then deploy again what is gone."
+_OTHERWISE = Remedy(
+    "Change the rule of {remover} that takes it, or take {name} out of that rule; then deploy again what is gone.",
+    target="{remover}",
 )
 
 

@@ -12,6 +12,7 @@ from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import movements
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.presumed_callers import naming_callers
 from incident_agents.diagnosis.topology.calls import above, calls
 from incident_agents.diagnosis.workload import Workload
@@ -142,7 +143,10 @@ def _of_maker(hpa: Object, most: int) -> dict[str, str]:
     setting = "maxReplicaCount" if owner.kind == "ScaledObject" else "the maximum"
     edit = f"kubectl edit {kind.resource} {owner.name} -n {fields.namespace(hpa)}"
     return {
-        "remedy": f"Raise {setting} of {owner.kind} {owner.name} from {most}, or see why it has more to do: {edit}",
+        "remedy": Remedy(
+            f"Raise {setting} of {owner.kind} {owner.name} from {most}, or see why it has more to do: {edit}",
+            target=f"{owner.kind}/{owner.name}",
+        ),
         "avoid": f"a change of the HPA: {owner.kind} {owner.name} takes it back",
     }
 

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.ingresses import upstreams
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -69,8 +70,11 @@ def _plain(case: Case, gateway: Workload, log: Log, seen: _Seen) -> Finding | No
             "ends TLS itself",
             evidence=[citing.of_log(log, refused[-1]), citing.of_object(service, "metadata.annotations")],
             facts={
-                "remedy": f"Lead port 443 of Service {name} to the controller's port for HTTP (targetPort: http), or "
-                "have the load balancer pass TLS through.",
+                "remedy": Remedy(
+                    f"Lead port 443 of Service {name} to the controller's port for HTTP "
+                    "(targetPort: http), or have the load balancer pass TLS through.",
+                    target=f"Service/{name}",
+                ),
                 "avoid": "a restart of what is behind it: it is never asked",
             },
             about=(gateway,),
@@ -94,8 +98,12 @@ def _idle(case: Case, log: Log, seen: _Seen) -> Finding | None:
         evidence=[citing.of_log(log, line) for _, line in ended[-3:]],
         facts={
             "resource": "idleTime",
-            "remedy": "Raise annotation nginx.ingress.kubernetes.io/proxy-read-timeout of Ingress "
-            f"{fields.name(ingress)} (3600), or have the program send a ping each half minute.",
+            "remedy": Remedy(
+                "Raise annotation nginx.ingress.kubernetes.io/proxy-read-timeout of "
+                f"Ingress {fields.name(ingress)} (3600), or have the program send a ping "
+                "each half minute.",
+                target=f"Ingress/{fields.name(ingress)}",
+            ),
             "avoid": "a restart of what is behind it: it closes nothing",
         },
     )
@@ -124,8 +132,11 @@ def _circle(case: Case, gateway: Workload, log: Log, seen: _Seen) -> Finding | N
         "load balancer in front ends TLS, and its header X-Forwarded-Proto is not trusted",
         evidence=[citing.of_log(log, last[1]), *(citing.of_object(s, "metadata.annotations") for s in ending[:1])],
         facts={
-            "remedy": f'Set use-forwarded-headers: "true" in ConfigMap {name}, or for one Ingress the annotation '
-            'nginx.ingress.kubernetes.io/ssl-redirect: "false".',
+            "remedy": Remedy(
+                f'Set use-forwarded-headers: "true" in ConfigMap {name}, or for one Ingress '
+                'the annotation nginx.ingress.kubernetes.io/ssl-redirect: "false".',
+                target=f"ConfigMap/{name}",
+            ),
             "avoid": "a restart of what is behind it: it is never asked",
         },
     )

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.alerts import fires
 from incident_agents.diagnosis.topology.failed_upstreams import statuses
 from incident_agents.diagnosis.topology.ingresses import backends
@@ -118,11 +119,17 @@ def _of_route(case: Case, route: Object, service: Object, asked: int) -> _Speech
         aims = (*fields.items(policy, "spec", "targetRefs"), fields.mapping(policy, "spec", "targetRef"))
         here = (aim for aim in aims if aim.get("name") == name and aim.get("sectionName") in (None, port.get("name")))
         if fields.namespace(policy) == fields.namespace(service) and any(here):
-            change = f"Take Service {name} out of BackendTLSPolicy {fields.name(policy)}"
+            change = Remedy(
+                f"Take Service {name} out of BackendTLSPolicy {fields.name(policy)}",
+                target=f"BackendTLSPolicy/{fields.name(policy)}",
+            )
             return _Speech(Protocol.HTTPS, {Protocol.HTTP: change}, citing.of_object(policy, "spec"))
     changes = {
         Protocol.HTTPS: f"Create a BackendTLSPolicy for Service {name} (on GKE: appProtocol: HTTPS at its port)",
-        Protocol.GRPC: f"Set appProtocol: kubernetes.io/h2c at port {asked} of Service {name}, or use a GRPCRoute",
+        Protocol.GRPC: Remedy(
+            f"Set appProtocol: kubernetes.io/h2c at port {asked} of Service {name}, or use a GRPCRoute",
+            target=f"Service/{name}",
+        ),
     }
     plain = fields.text(port, "appProtocol").lower() in ("", "http", "kubernetes.io/ws")
     hinted = asked == 443 or fields.text(port, "name").startswith(("https", "grpc", "http2"))

@@ -11,6 +11,7 @@ from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.analysers.routing.unusable_keys import unusable_keys
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import EVERYDAY, first_of, told_by_product
 from incident_agents.diagnosis.symptoms.log_matches import said
 from incident_agents.diagnosis.topology.configuration import secret_holders, settings
@@ -93,7 +94,11 @@ def _without_secret(ingress: Object, at: int, name: str, hosts: list[str], holde
     """
     host = next(iter(hosts), "")
     how = f"as a copy of that in {holder}" if holder else f"with a certificate for {host or 'its hosts'}"
-    remedy = f"Create Secret {name} in namespace {fields.namespace(ingress)}, {how}, or name one that is there."
+    remedy = Remedy(
+        f"Create Secret {name} in namespace {fields.namespace(ingress)}, {how}, or name one that is there.",
+        target=f"Secret/{name}",
+        creates_target=True,
+    )
     return of_object(
         Cause.TLS_CERTIFICATE_INVALID,
         ingress,
@@ -143,9 +148,10 @@ def _only_server(case: Case, workload: Workload) -> Workload | None:
     return found[0] if found and all(one is found[0] for one in found) else None
 
 
-_NO_ROOTS = (
-    "It trusts no server at all: its image has no root certificates. Install ca-certificates there (or copy "
-    "/etc/ssl/certs), or go back to the image before."
+_NO_ROOTS = Remedy(
+    explanation="It trusts no server at all:",
+    action="its image has no root certificates. Install ca-certificates there (or copy /etc/ssl/certs), "
+    "or go back to the image before.",
 )
 
 

@@ -12,6 +12,7 @@ from typing import Any
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.suffering import suffers
 from incident_agents.diagnosis.topology.names import nearest
 from incident_commander.api import kinds
@@ -135,8 +136,11 @@ def _strange(case: Case, obj: Object, entry: Reference, path: str, what: str) ->
         facts={
             "route": name,
             "backend": other,
-            "remedy": f"Have {entry.to} {other} in namespace {fields.namespace(obj)} too, and name that one, or permit "
-            f"other namespaces: {entry.option}=true",
+            "remedy": Remedy(
+                f"Have {entry.to} {other} in namespace {fields.namespace(obj)} too, and "
+                f"name that one, or permit other namespaces: {entry.option}=true",
+                target=f"{entry.to}/{other}",
+            ),
         },
     )
 
@@ -156,7 +160,11 @@ def _finding(case: Case, obj: Object, entry: Reference, path: str, name: str, kn
             "route": fields.name(obj),
             "backend": name,
             "expected": near,
-            "remedy": f"Create {entry.to} {name} in {place}, or correct {path} of {entry.kind} {fields.name(obj)}"
+            "remedy": Remedy(
+                f"Create {entry.to} {name} in {place}, or correct {path} of {entry.kind} {fields.name(obj)}",
+                target=f"{entry.to}/{name}",
+                creates_target=True,
+            )
             + (f": {near} is meant, it seems." if near else "."),
         },
     )

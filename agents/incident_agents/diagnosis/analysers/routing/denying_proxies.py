@@ -7,6 +7,7 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.config_edits import edited
 from incident_agents.diagnosis.symptoms.failure_rate import failing
 from incident_agents.diagnosis.symptoms.log_matches import said
@@ -43,7 +44,11 @@ def _finding(proxy: Workload, caller: Workload, host: str, cited: list[Citation]
     changed = (variable for name in names for variable in caller.changed_variables(name) if caller.recent_release)
     if variable := next(filter(_EXEMPTIONS.fullmatch, changed), ""):
         summary = f"{denies}, which go through the proxy since its newest revision changed {variable}"
-        facts = {"variable": variable, "address": host, "remedy": f"Put {host} back into {variable} of {caller.short}."}
+        facts = {
+            "variable": variable,
+            "address": host,
+            "remedy": Remedy(f"Put {host} back into {variable} of {caller.short}.", target=caller.short),
+        }
         cause, blamed, sure = Cause.DEPENDENCY_ADDRESS_WRONG, caller, _CHANGED
     elif (edit := edited(proxy)) is not None:
         summary = f"{denies} since {tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}"

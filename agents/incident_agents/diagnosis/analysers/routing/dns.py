@@ -16,6 +16,7 @@ from incident_agents.diagnosis.analysers.routing.resolvers import unequal
 from incident_agents.diagnosis.analysers.routing.service_names import unnamed
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_agents.diagnosis.symptoms.failure_rate import failing
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
@@ -185,9 +186,11 @@ def _asks_cluster(workload: Workload, pod: Object) -> str:
     host = fields.flag(pod, "spec", "hostNetwork")
     policy = "ClusterFirstWithHostNet" if host else "ClusterFirst"
     if fields.text(pod, "spec", "dnsPolicy") == policy:
-        return f"Take the nameservers out of dnsConfig in the pod template of {workload.short}."
+        return Remedy(
+            f"Take the nameservers out of dnsConfig in the pod template of {workload.short}.", target=workload.short
+        )
     why = ": with hostNetwork, ClusterFirst means the resolver of the node" if host else ""
-    return f"Set dnsPolicy: {policy} in the pod template of {workload.short}{why}."
+    return Remedy(f"Set dnsPolicy: {policy} in the pod template of {workload.short}{why}.", target=workload.short)
 
 
 @once
@@ -224,7 +227,10 @@ def _by_spec(case: Case, silent: list[Workload]) -> Iterator[Finding]:
                     "reason": words,
                     "remedy": _asks_cluster(workload, pod)
                     if shadowed is None
-                    else f"Take {host} out of hostAliases in the pod template of {workload.short}.",
+                    else Remedy(
+                        f"Take {host} out of hostAliases in the pod template of {workload.short}.",
+                        target=workload.short,
+                    ),
                 },
             )
 

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -80,8 +81,11 @@ def rivals(case: Case) -> Iterator[Finding]:
                 evidence=[citing.of_object(w.object, "spec.template.spec.containers") for w in (newer, older)],
                 facts={
                     "route": owner,
-                    "remedy": f"Give {newer.short} in {newer.namespace} a --txt-owner-id of its own; until then set "
-                    "--policy=upsert-only there.",
+                    "remedy": Remedy(
+                        f"Give {newer.short} in {newer.namespace} a --txt-owner-id of its own; "
+                        "until then set --policy=upsert-only there.",
+                        target=newer.short,
+                    ),
                 },
                 about=[older],
             )

@@ -12,6 +12,7 @@ from datetime import datetime, timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.ingresses import leading_to
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -95,8 +96,12 @@ def _finding(workload: Workload, lost: Sequence[Citation]) -> Finding:
         f"sent requests for some seconds: {len(lost)} failed while they were replaced",
         evidence=[*lost[:3], citing.of_object(workload.object, "spec.template.spec.containers")],
         facts={
-            "remedy": "Have pods serve on until everybody has learned that they go: a preStop hook that sleeps 15 s, "
-            f"below terminationGracePeriodSeconds, in the template of {workload.short}.",
+            "remedy": Remedy(
+                "Have pods serve on until everybody has learned that they go: a preStop "
+                "hook that sleeps 15 s, below terminationGracePeriodSeconds, in the "
+                f"template of {workload.short}.",
+                target=workload.short,
+            ),
             "avoid": "a rollback: it replaces all pods once more, with the same errors",
         },
     )

@@ -17,6 +17,7 @@ from incident_agents.diagnosis.analysers.custom.remarks import innermost
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.controllers import BALANCER, responsible
 from incident_agents.diagnosis.topology.names import passes_on
 from incident_agents.diagnosis.topology.stores import behind_service
@@ -74,9 +75,10 @@ def _balancer(case: Case, service: Object) -> Finding | None:
     if said is not None:
         helps = tools.advice("LoadBalancer", service, said[0]) or {"remedy": f"Mend what its message says: {said[0]}"}
         return _finding(case, service, f"gets no load balancer as it is wanted: {said[0]}", _REFUSED, [said[1]], helps)
-    remedy = (
-        "Nothing here makes load balancers: install one (MetalLB on own machines, else the cloud's controller), "
-        f"or set type NodePort for Service {name}."
+    remedy = Remedy(
+        explanation="Nothing here makes load balancers:",
+        action="install one (MetalLB on own machines, else the cloud's controller), or set type "
+        f"NodePort for Service {name}.",
     )
     sure = (
         _UNSERVED if made is not None and case.now - made <= _NEW else _UNASKED if _unasked(case, service) else _MISSED
@@ -172,8 +174,11 @@ def _behind_excluded(case: Case, service: Object) -> Finding | None:
     )
     helps = {
         "remedy": (
-            f"Move the pods of {behind.short} to the other nodes: cordon the old ones, then kubectl rollout "
-            f"restart {behind.kind.lower()}/{behind.name} -n {behind.namespace}"
+            Remedy(
+                f"Move the pods of {behind.short} to the other nodes: cordon the old ones, then "
+                f"kubectl rollout restart {behind.kind.lower()}/{behind.name} -n {behind.namespace}",
+                target=behind.short,
+            )
         ),
         "avoid": "draining on: the last pods go with it",
     }
@@ -235,12 +240,16 @@ def _ingress(case: Case, ingress: Object) -> Finding | None:
         return _solver(case, ingress, words, known, evidence)
     sure = _IGNORED if ignored else _UNSERVED if made is None or case.now - made <= _NEW else _MISSED
     evidence += [ignored] if ignored else []
-    remedy = f"Name a class that exists ({known}) in spec.ingressClassName of Ingress {fields.name(ingress)}."
+    remedy = Remedy(
+        f"Name a class that exists ({known}) in spec.ingressClassName of Ingress {fields.name(ingress)}.",
+        target=f"Ingress/{fields.name(ingress)}",
+    )
     if not all_read(case.evidence, kinds.INGRESS_CLASS):
         words = "it names no ingress class that its controller serves"
-        remedy = (
-            f"Set spec.ingressClassName of Ingress {fields.name(ingress)} to the class of that controller: kubectl get "
-            "ingressclass shows its name."
+        remedy = Remedy(
+            f"Set spec.ingressClassName of Ingress {fields.name(ingress)} to the class of that "
+            "controller: kubectl get ingressclass shows its name.",
+            target=f"Ingress/{fields.name(ingress)}",
         )
     elif not classes:
         words = "there is no ingress class, so that no controller seems to run"

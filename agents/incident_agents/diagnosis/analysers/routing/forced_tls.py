@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.external_hosts import OUTBOUND
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
@@ -44,8 +45,12 @@ def unencrypted(case: Case) -> Iterator[Finding]:
                 evidence=[cited, citing.of_object(rule, ".".join(_TLS_MODE))],
                 facts={
                     "route": name,
-                    "remedy": f"Take tls.mode out of DestinationRule {fields.name(rule)}: Istio then chooses for each "
-                    f"pod. Or have a sidecar injected into the pods of {name}, and restart them.",
+                    "remedy": Remedy(
+                        f"Take tls.mode out of DestinationRule {fields.name(rule)}: Istio then "
+                        "chooses for each pod. Or have a sidecar injected into the pods of "
+                        f"{name}, and restart them.",
+                        target=f"DestinationRule/{fields.name(rule)}",
+                    ),
                     "avoid": "a restart of its callers, or more retries",
                 },
                 about=[workload],

@@ -11,6 +11,7 @@ from typing import Any
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
@@ -21,28 +22,61 @@ from incident_commander.ports import Object
 _GROUP = "gateway.networking.k8s.io"
 _ROUTES = ("HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute")
 _OF_ROUTES: Mapping[str, str] = {
-    "NotAllowedByListeners": "Let the listener of Gateway {gateway} take routes of namespace {namespace}: "
-    "spec.listeners[].allowedRoutes.namespaces (from: All, or a Selector that this namespace matches).",
-    "NoMatchingListenerHostname": "Make spec.hostnames of {kind} {name} fit the hostname of a listener of Gateway "
-    "{gateway}, or add a listener for it.",
-    "NoMatchingParent": "Correct sectionName and port in spec.parentRefs of {kind} {name}: Gateway {gateway} has no "
-    "such listener.",
-    "InvalidKind": "Correct kind and group in backendRefs of {kind} {name}: the gateway does not know that kind.",
-    "BackendNotFound": "Create the Service that backendRefs of {kind} {name} names, or correct the name there.",
+    "NotAllowedByListeners": Remedy(
+        "Let the listener of Gateway {gateway} take routes of namespace "
+        "{namespace}: spec.listeners[].allowedRoutes.namespaces (from: All, or a "
+        "Selector that this namespace matches).",
+        target="Gateway/{gateway}",
+    ),
+    "NoMatchingListenerHostname": Remedy(
+        "Make spec.hostnames of {kind} {name} fit the hostname of a listener of "
+        "Gateway {gateway}, or add a listener for it.",
+        target="{kind}/{name}",
+    ),
+    "NoMatchingParent": Remedy(
+        "Correct sectionName and port in spec.parentRefs of {kind} {name}: Gateway {gateway} has no such listener.",
+        target="{kind}/{name}",
+    ),
+    "InvalidKind": Remedy(
+        "Correct kind and group in backendRefs of {kind} {name}: the gateway does not know that kind.",
+        target="{kind}/{name}",
+    ),
+    "BackendNotFound": Remedy(
+        "Create the Service that backendRefs of {kind} {name} names, or correct the name there.", target="{kind}/{name}"
+    ),
     "UnsupportedProtocol": "Correct appProtocol of the Service behind {kind} {name}: its gateway does not speak it.",
-    "UnsupportedValue": "Take the field out of {kind} {name} that its message names: this gateway does not support it.",
-    "IncompatibleFilters": "Keep one of the filters that exclude each other in {kind} {name}.",
+    "UnsupportedValue": Remedy(
+        "Take the field out of {kind} {name} that its message names: this gateway does not support it.",
+        target="{kind}/{name}",
+    ),
+    "IncompatibleFilters": Remedy(
+        "Keep one of the filters that exclude each other in {kind} {name}.", target="{kind}/{name}"
+    ),
 }
 _OF_LISTENERS: Mapping[str, str] = {
-    "InvalidCertificateRef": "Create the TLS Secret that listener {listener} of Gateway {name} names "
-    "(certificateRefs), with tls.crt and tls.key.",
+    "InvalidCertificateRef": Remedy(
+        "Create the TLS Secret that listener {listener} of Gateway {name} names "
+        "(certificateRefs), with tls.crt and tls.key.",
+        target="Gateway/{name}",
+    ),
     "RefNotPermitted": "Create a ReferenceGrant in {there}: from Gateways of namespace {namespace} to {kind}s. Or keep "
     "the {kind} in the namespace of the Gateway.",
-    "HostnameConflict": "Give the listeners of Gateway {name} on one port different hostnames.",
-    "ProtocolConflict": "Give the listeners of Gateway {name} on one port one protocol, or different ports.",
-    "PortUnavailable": "Give listener {listener} of Gateway {name} another port: this one is taken or not supported.",
-    "InvalidRouteKinds": "Correct allowedRoutes.kinds of listener {listener} of Gateway {name}.",
-    "UnsupportedProtocol": "Correct the protocol of listener {listener} of Gateway {name}.",
+    "HostnameConflict": Remedy(
+        "Give the listeners of Gateway {name} on one port different hostnames.", target="Gateway/{name}"
+    ),
+    "ProtocolConflict": Remedy(
+        "Give the listeners of Gateway {name} on one port one protocol, or different ports.", target="Gateway/{name}"
+    ),
+    "PortUnavailable": Remedy(
+        "Give listener {listener} of Gateway {name} another port: this one is taken or not supported.",
+        target="Gateway/{name}",
+    ),
+    "InvalidRouteKinds": Remedy(
+        "Correct allowedRoutes.kinds of listener {listener} of Gateway {name}.", target="Gateway/{name}"
+    ),
+    "UnsupportedProtocol": Remedy(
+        "Correct the protocol of listener {listener} of Gateway {name}.", target="Gateway/{name}"
+    ),
 }
 _REFUSED = {("Accepted", "False"), ("ResolvedRefs", "False")}
 _WRONG = {"parents": _REFUSED, "listeners": _REFUSED | {("Programmed", "False"), ("Conflicted", "True")}}
@@ -85,7 +119,9 @@ def _by_status(case: Case, route: Object, path: str, parent: Object, condition: 
         "kind": fields.text(route, "kind"),
         "name": fields.name(route),
     }
-    remedy = _OF_ROUTES.get(reason, "Correct in {kind} {name} what its message names.").format_map(names)
+    remedy = _OF_ROUTES.get(
+        reason, Remedy("Correct in {kind} {name} what its message names.", target="{kind}/{name}")
+    ).format_map(names)
     return _finding(route, reason, message, _SURE, [citing.of_object(route, f"{path}.message")], {"remedy": remedy})
 
 
@@ -122,7 +158,10 @@ def _ungranted(case: Case, route: Object) -> Finding | None:
             sources = ", ".join(sorted({fields.text(f, "namespace") for f in fields.items(near, "spec", "from")}))
             if near is not None:
                 told = f"ReferenceGrant {fields.name(near)} there permits {sources or 'nobody'}"
-                remedy = f"Add namespace {home} to spec.from of ReferenceGrant {fields.name(near)} in {place}."
+                remedy = Remedy(
+                    f"Add namespace {home} to spec.from of ReferenceGrant {fields.name(near)} in {place}.",
+                    target=f"ReferenceGrant/{fields.name(near)}",
+                )
             else:
                 told = "no ReferenceGrant there permits it"
                 remedy = f"Create a ReferenceGrant in {place}: from {kind}s of namespace {home} to Services."
@@ -160,7 +199,10 @@ def _listeners(gateway: Object) -> Iterator[Finding]:
         ref = _foreign(gateway, which) if reason == "RefNotPermitted" else {}
         kind, there = fields.text(ref, "kind") or "Secret", fields.text(ref, "namespace")
         named = f"; it names {kind} {fields.text(ref, 'name')} in namespace {there}" if ref else ""
-        remedy = _OF_LISTENERS.get(reason, "Correct in listener {listener} of Gateway {name} what its message names.")
+        remedy = _OF_LISTENERS.get(
+            reason,
+            Remedy("Correct in listener {listener} of Gateway {name} what its message names.", target="Gateway/{name}"),
+        )
         names = {"name": name, "namespace": fields.namespace(gateway), "there": there or "the other namespace"}
         yield of_object(
             Cause.GATEWAY_MISROUTED,

@@ -15,6 +15,7 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.ingresses import leading_to
 from incident_agents.diagnosis.topology.stores import behind_service
 from incident_agents.diagnosis.workload import Workload
@@ -62,7 +63,9 @@ def _finding(service: Object, behind: Workload, check: _Check, own: list[str], s
     asks = f"; its own probe asks {own[0]}" if own else ""
     right = own[0] if own else "a path that answers 200"
     if check.field:
-        remedy = f"Set the path of the health check to {right}: {check.field} in {kind} {name}."
+        remedy = Remedy(
+            f"Set the path of the health check to {right}: {check.field} in {kind} {name}.", target=f"{kind}/{name}"
+        )
     else:
         remedy = (
             f"Give its pods an HTTP readinessProbe at {right}, or create a BackendConfig with healthCheck.requestPath "

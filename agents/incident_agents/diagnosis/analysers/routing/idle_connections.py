@@ -12,6 +12,7 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.log_matches import ends_late_workers
 from incident_agents.diagnosis.topology.failed_upstreams import undelivered
 from incident_agents.diagnosis.topology.ingresses import backends
@@ -46,29 +47,41 @@ _SERVERS = (
         "Node.js",
         5,
         re.compile(r"(?:^|[/ ])node(?:js)?(?:[: ]|$)|NODE_(?:ENV|OPTIONS|VERSION)|\bnpm\b|\bnext start\b"),
-        "Set server.keepAliveTimeout of {workload} to 65 s (65000), above the {front} s of the load balancer, and "
-        "headersTimeout above that.",
+        Remedy(
+            "Set server.keepAliveTimeout of {workload} to 65 s (65000), above the {front} s of the "
+            "load balancer, and headersTimeout above that.",
+            target="{workload}",
+        ),
     ),
     # https://docs.gunicorn.org/en/stable/settings.html#keepalive
     _Server(
         "Gunicorn",
         2,
         re.compile(r"gunicorn"),
-        "Start Gunicorn in {workload} with --keep-alive 65, above the {front} s of the load balancer.",
+        Remedy(
+            "Start Gunicorn in {workload} with --keep-alive 65, above the {front} s of the load balancer.",
+            target="{workload}",
+        ),
     ),
     # https://www.uvicorn.org/settings/#timeouts
     _Server(
         "Uvicorn",
         5,
         re.compile(r"uvicorn|fastapi"),
-        "Start Uvicorn in {workload} with --timeout-keep-alive 65, above the {front} s of the load balancer.",
+        Remedy(
+            "Start Uvicorn in {workload} with --timeout-keep-alive 65, above the {front} s of the load balancer.",
+            target="{workload}",
+        ),
     ),
     # https://github.com/puma/puma/blob/master/lib/puma/const.rb
     _Server(
         "Puma",
         20,
         re.compile(r"\bpuma\b|\brails\b|RAILS_ENV"),
-        "Set persistent_timeout 65 in config/puma.rb of {workload}, above the {front} s of the load balancer.",
+        Remedy(
+            "Set persistent_timeout 65 in config/puma.rb of {workload}, above the {front} s of the load balancer.",
+            target="{workload}",
+        ),
     ),
 )
 _TOLD = Phrases([r"(?:keep-?_?alive|headers)-?_?time-?_?out\W{1,4}(?P<told>\d{1,7})"])

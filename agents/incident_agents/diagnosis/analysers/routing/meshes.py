@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
 from incident_agents.diagnosis.symptoms.suffering import suffers
 from incident_agents.diagnosis.topology.sidecars import meshed
@@ -105,8 +106,12 @@ def _finding(policy: Object, caller: Workload, workload: Workload, said: Citatio
             "direction": "Ingress",
             "dependency": workload.name,
             "dependent": caller.short,
-            "remedy": f"Give {caller.short} a sidecar (label istio-injection=enabled on its namespace, then restart "
-            f"it), or set mode PERMISSIVE in PeerAuthentication {name} until it has one.",
+            "remedy": Remedy(
+                f"Give {caller.short} a sidecar (label istio-injection=enabled on its "
+                "namespace, then restart it), or set mode PERMISSIVE in PeerAuthentication "
+                f"{name} until it has one.",
+                target=caller.short,
+            ),
             "avoid": "longer time-outs, or a restart of either",
         },
         about=[caller, workload],

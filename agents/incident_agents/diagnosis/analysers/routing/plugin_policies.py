@@ -15,6 +15,7 @@ from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.analysers.infrastructure.control_plane import is_api_server
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -105,11 +106,15 @@ def _finding(policy: Object, direction: str, caller: Workload, other: str, said:
     kind, name = fields.text(policy, "kind"), fields.name(policy)
     # Who is denied one thing is allowed nothing else, unless a policy says so.
     only = direction.lower() not in fields.mapping(policy, "spec") and kind.startswith("Cilium")
-    remedy = f"Allow that connection in {kind} {name}, with its port, or take the policy back until it does."
+    remedy = Remedy(
+        f"Allow that connection in {kind} {name}, with its port, or take the policy back until it does.",
+        target=f"{kind}/{name}",
+    )
     if only:
-        remedy = (
-            f"Set enableDefaultDeny: {{{direction.lower()}: false}} in {kind} {name}: else it allows nothing but what "
-            "other policies do."
+        remedy = Remedy(
+            f"Set enableDefaultDeny: {{{direction.lower()}: false}} in {kind} {name}: else it "
+            "allows nothing but what other policies do.",
+            target=f"{kind}/{name}",
         )
     return of_object(
         Cause.NETWORK_POLICY_BLOCKS,

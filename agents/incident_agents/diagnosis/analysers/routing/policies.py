@@ -15,6 +15,7 @@ from incident_agents.diagnosis.analysers.routing.sidecars import captured
 from incident_agents.diagnosis.analysers.running.probe_details import number_of
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms import known_errors, log_matches
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.external_hosts import is_outside
@@ -217,7 +218,9 @@ def _by_address(policy: Object, caller: Workload, whom: str, blocks: list[str], 
             "direction": "Egress",
             "dependency": whom,
             "dependent": caller.short,
-            "remedy": f"Add an egress rule to NetworkPolicy {name}: to {where}, port {ports}.",
+            "remedy": Remedy(
+                f"Add an egress rule to NetworkPolicy {name}: to {where}, port {ports}.", target=f"NetworkPolicy/{name}"
+            ),
         },
         about=[caller],
     )
@@ -341,13 +344,16 @@ def _finding(
         remedy = f"If it should pass, give its namespace that label: kubectl label namespace {caller.namespace} {label}"
     elif direction == "Ingress" and _of_node(caller.living[0]):
         what += f": {caller.name} has its nodes' own addresses, which no selector of pods or namespaces means"
-        remedy = f"Let the nodes' addresses in: an ipBlock with them under ingress.from of NetworkPolicy {name}."
+        remedy = Remedy(
+            f"Let the nodes' addresses in: an ipBlock with them under ingress.from of NetworkPolicy {name}.",
+            target=f"NetworkPolicy/{name}",
+        )
     if service is None:
         what = "resolve any name: it may not ask the cluster's DNS by UDP"
-        remedy = (
-            "Allow egress to port 53 (UDP and TCP) of the pods k8s-app=kube-dns in kube-system, in NetworkPolicy "
-            f"{name} or "
-            "in one of its own."
+        remedy = Remedy(
+            "Allow egress to port 53 (UDP and TCP) of the pods k8s-app=kube-dns in kube-system, "
+            f"in NetworkPolicy {name} or in one of its own.",
+            target=f"NetworkPolicy/{name}",
         )
     return of_object(
         Cause.NETWORK_POLICY_BLOCKS,
@@ -383,8 +389,8 @@ def _port_of_service(case: Case, policy: Object, direction: str, service: Object
     if not own & allowed or not targets:
         return ""
     wrong, right = next(iter(own & allowed)), min(targets)
-    return (
-        f"Write port {right} instead of {wrong} in NetworkPolicy {fields.name(policy)}: policies count the port of "
-        "the pods, "
-        "not that of their Service."
+    return Remedy(
+        f"Write port {right} instead of {wrong} in NetworkPolicy {fields.name(policy)}: policies "
+        "count the port of the pods, not that of their Service.",
+        target=f"NetworkPolicy/{fields.name(policy)}",
     )

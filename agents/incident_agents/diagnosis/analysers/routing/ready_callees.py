@@ -9,6 +9,7 @@ from dataclasses import replace
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload, or_undo
 from incident_agents.diagnosis.ranking import BAR
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.callees import ChangedCallee, changed_callees, unchanged_callees
 from incident_agents.diagnosis.symptoms.failure_rate import Failure, failing, failure_behind
 from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
@@ -100,9 +101,10 @@ def _told(found: ChangedCallee) -> tuple[str, Citation, dict[str, str]]:
         return f"{tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}", cited, edit.facts
     if secret is not None:
         name, by = fields.name(secret[0]), tool(secret[1].by)
-        remedy = (
-            f"Give {caller.short} the key or certificate that fits the new Secret {name}, and restart it. Or restore "
-            f"that Secret, unless it had leaked, and restart {callee.name}."
+        remedy = Remedy(
+            f"Give {caller.short} the key or certificate that fits the new Secret {name}, and "
+            f"restart it. Or restore that Secret, unless it had leaked, and restart {callee.name}.",
+            target=caller.short,
         )
         cited = citing.of_object(secret[0], secret[1].path)
         return f"{by} changed its Secret {name}", cited, {"changedBy": by, "remedy": remedy}

@@ -16,6 +16,7 @@ from incident_agents.diagnosis.analysers.routing.told_names import told_elsewher
 from incident_agents.diagnosis.analysers.stores.visitors import emptying
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.failure_rate import failing
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.aliases import OF_ADDRESSES, hosts_by_word
@@ -90,7 +91,9 @@ def _finding(case: Case, workload: Workload, setting: Setting, wrong: _Wrong) ->
         cause = Cause.GATEWAY_MISROUTED
         facts = {"route": setting.name, "backend": address, "expected": wrong.expected}
     if wrong.problem == "Scheme":
-        facts["remedy"] = f"Write {wrong.expected} in {setting.name} of {workload.short}."
+        facts["remedy"] = Remedy(
+            f"Write {wrong.expected} in {setting.name} of {workload.short}.", target=workload.short
+        )
     evidence = [setting.citation, *(citing.of_log(c.log, c.line) for c in heard[:2])]
     evidence += [citing.of_object(wrong.service, "spec.ports")] if wrong.service is not None else []
     waits = (c.name for pod in case.sick_of(workload) for c in pods.containers(pod) if c.init and c.running)

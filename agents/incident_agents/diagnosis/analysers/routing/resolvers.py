@@ -11,6 +11,7 @@ from ipaddress import ip_address
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology import external_hosts
 from incident_agents.diagnosis.topology.cluster_dns import cluster_dns
 from incident_agents.diagnosis.topology.external_hosts import Failing
@@ -46,8 +47,12 @@ def unequal(case: Case) -> Iterator[Finding]:
         evidence=[citing.of_object(config, "data.Corefile"), citing.of_log(log, line)],
         facts={
             "host": host,
-            "remedy": f"Have names of {zone} asked of {own[0]} alone, by a block of their own in ConfigMap coredns "
-            f"({zone}:53 {{ forward . {own[0]} }}), or take {others[0]} out.",
+            "remedy": Remedy(
+                f"Have names of {zone} asked of {own[0]} alone, by a block of their own in "
+                f"ConfigMap coredns ({zone}:53 {{ forward . {own[0]} }}), or take "
+                f"{others[0]} out.",
+                target="ConfigMap/coredns",
+            ),
             "avoid": "a restart of CoreDNS, or of who asks",
         },
     )

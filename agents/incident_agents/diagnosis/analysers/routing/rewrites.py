@@ -11,6 +11,7 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
@@ -64,9 +65,12 @@ def _rewritten(case: Case, ingress: Object, where: str, written: str, part: int)
         evidence=(citing.of_object(ingress, where), citing.of_object(ingress, "metadata.annotations")),
         facts={
             "route": written,
-            "remedy": f"Write the path of Ingress {name} with its parts, as {written.rstrip('/')}(/|$)(.*) for /$2, "
-            "with pathType "
-            "ImplementationSpecific; or take rewrite-target away.",
+            "remedy": Remedy(
+                f"Write the path of Ingress {name} with its parts, as "
+                f"{written.rstrip('/')}(/|$)(.*) for /$2, with pathType "
+                "ImplementationSpecific; or take rewrite-target away.",
+                target=f"Ingress/{name}",
+            ),
         },
     )
 

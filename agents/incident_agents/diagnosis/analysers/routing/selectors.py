@@ -11,6 +11,7 @@ from collections.abc import Iterator, Sequence
 from incident_agents.diagnosis.analysers.running.probe_details import handler, listening, number_of
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.suffering import felt
 from incident_agents.diagnosis.topology import endpoints
 from incident_agents.diagnosis.topology.failed_upstreams import undelivered
@@ -125,9 +126,15 @@ def _finding(
     suffering = [w for one in (serving, *deaf) for w in felt(case, one)]
     selector = fields.strings(service, "spec", "selector")
     label = _telling(serving, deaf, selector)
-    remedy = f"Add {label} to the selector of Service {name}: the pods of {deaf[0].short} do not have it."
+    remedy = Remedy(
+        f"Add {label} to the selector of Service {name}: the pods of {deaf[0].short} do not have it.",
+        target=f"Service/{name}",
+    )
     if not label:
-        remedy = f"Give the pods of {serving.short} a label of their own, and add it to the selector of Service {name}."
+        remedy = Remedy(
+            f"Give the pods of {serving.short} a label of their own, and add it to the selector of Service {name}.",
+            target=serving.short,
+        )
     return of_object(
         Cause.SERVICE_WRONG_PORT,
         service,

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.meta import TargetRef
 from incident_commander.api.statement import Citation
@@ -64,5 +65,8 @@ def _too_early(case: Case, asking: Workload, service: Object) -> Unnamed | None:
         f"Service {fields.name(service)} names its pods only once they are ready, and they need each other for that: "
         "it lacks publishNotReadyAddresses"
     )
-    remedy = f"Set publishNotReadyAddresses: true in the spec of Service {fields.name(service)}."
+    remedy = Remedy(
+        f"Set publishNotReadyAddresses: true in the spec of Service {fields.name(service)}.",
+        target=f"Service/{fields.name(service)}",
+    )
     return Unnamed(target_of(service), words, "NotReadyAddresses", citing.of_object(service, "spec.clusterIP"), remedy)

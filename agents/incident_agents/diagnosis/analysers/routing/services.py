@@ -14,6 +14,7 @@ from incident_agents.diagnosis.analysers.routing.spoken_protocols import misspok
 from incident_agents.diagnosis.analysers.routing.untranslated import untranslated
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.presumed_callers import followed_by
 from incident_agents.diagnosis.symptoms.store_errors import CAUSES
 from incident_agents.diagnosis.topology import endpoints
@@ -200,7 +201,10 @@ def _wrong_port(case: Case, service: Object, selected: list[Object]) -> Iterator
         caller, was = left[0]
         words = f"no longer offers port {was} since somebody edited it, and {caller.ref} still calls it there"
         found = _port_finding(case, service, fields.items(service, "spec", "ports")[0], 0, _RENUMBERED, words, declared)
-        remedy = f"Give Service {fields.name(service)} port {was} back, or move its callers to port {offered[0]}."
+        remedy = Remedy(
+            f"Give Service {fields.name(service)} port {was} back, or move its callers to port {offered[0]}.",
+            target=f"Service/{fields.name(service)}",
+        )
         yield replace(found, facts={**found.facts, "remedy": remedy}, about=found.about | {w.ref for w, _ in left})
     elif asked and offered and all(p is not None for p in offered):
         words = f"is asked for port {', '.join(str(p) for p in sorted(asked)[:3])}, which it does not offer"

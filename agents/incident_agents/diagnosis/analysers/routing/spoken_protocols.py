@@ -10,6 +10,7 @@ from typing import Any
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.callers import complaints
 from incident_agents.diagnosis.topology.sidecars import meshed, untold
@@ -49,7 +50,10 @@ def misspoken(case: Case) -> Iterator[Finding]:
                     "service": name,
                     "port": str(number),
                     "protocol": called,
-                    "remedy": f"Rename that port of Service {name} (tcp-{kind}), or give it appProtocol: tcp.",
+                    "remedy": Remedy(
+                        f"Rename that port of Service {name} (tcp-{kind}), or give it appProtocol: tcp.",
+                        target=f"Service/{name}",
+                    ),
                 },
                 about=[caller for caller, _ in heard],
             )
@@ -77,8 +81,11 @@ def unsaid(case: Case) -> Iterator[Finding]:
                     "service": name,
                     "port": str(at),
                     "protocol": kind,
-                    "remedy": f"Say the protocol of port {at} in Service {name}: appProtocol: {kind}, or a port name "
-                    f"that begins with {kind}-.",
+                    "remedy": Remedy(
+                        f"Say the protocol of port {at} in Service {name}: appProtocol: {kind}, "
+                        f"or a port name that begins with {kind}-.",
+                        target=f"Service/{name}",
+                    ),
                     "avoid": "a restart of either: both are well",
                 },
                 about=(workload, behind),

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from incident_agents.diagnosis.analysers.custom.ties import resources
 from incident_agents.diagnosis.case import Case, grouped
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.explained_alerts import unexplained
 from incident_agents.diagnosis.symptoms.suffering import felt
 from incident_agents.diagnosis.topology.stores import behind_service
@@ -103,8 +104,11 @@ def _empty(case: Case, service: Object, route: _Route, rule: Object, n: int, sub
         f"pods of {who} have {found}; {_name(route.source)} sends requests there",
         [citing.of_object(rule, f"spec.subsets[{n}].labels"), citing.of_object(there[0], "metadata.labels")],
         route,
-        f"Give the pods of {who} the label {asked} again, or let subset {route.subset} of DestinationRule "
-        f"{fields.name(rule)} select what they have: {found}.",
+        Remedy(
+            f"Give the pods of {who} the label {asked} again, or let subset {route.subset} of "
+            f"DestinationRule {fields.name(rule)} select what they have: {found}.",
+            target=who,
+        ),
     )
 
 

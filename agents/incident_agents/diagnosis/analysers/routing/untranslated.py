@@ -14,6 +14,7 @@ from collections.abc import Iterator, Sequence
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -48,7 +49,10 @@ def _address(service: Object, named: str, heard: Heard) -> Finding:
         service,
         "spec.externalName",
         f"leads to the name {named}, which is an address and no name: nobody resolves it",
-        f"Take externalName and type out of Service {name}, and give it an EndpointSlice with the address {named}.",
+        Remedy(
+            f"Take externalName and type out of Service {name}, and give it an EndpointSlice with the address {named}.",
+            target=f"Service/{name}",
+        ),
         heard,
     )
 
@@ -75,9 +79,10 @@ def _local(case: Case, service: Object, heard: Heard) -> Iterator[Finding]:
     ]
     if having and callers:
         words = "answers only on nodes that have a pod of its own (internalTrafficPolicy: Local)"
-        remedy = (
-            f"Set internalTrafficPolicy: Cluster in Service {fields.name(service)}, or run a pod on every node that "
-            "calls it."
+        remedy = Remedy(
+            f"Set internalTrafficPolicy: Cluster in Service {fields.name(service)}, or run a pod "
+            "on every node that calls it.",
+            target=f"Service/{fields.name(service)}",
         )
         yield _finding(service, "spec.internalTrafficPolicy", words, remedy, callers)
 

@@ -11,6 +11,7 @@ from collections.abc import Iterator
 from incident_agents.diagnosis.absence import lacks
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -30,9 +31,11 @@ _LAST = 20
 """Times that the same was said."""
 _SURE = 82
 _HEADLINE = 200
-_REMEDY = (
-    "Create Secret {name} again, with a certificate and the key that belongs to it, both as PEM; in tls.crt its own "
-    "certificate comes first, then the chain."
+_REMEDY = Remedy(
+    "Create Secret {name} again, with a certificate and the key that belongs to it, both as PEM; "
+    "in tls.crt its own certificate comes first, then the chain.",
+    target="Secret/{name}",
+    creates_target=True,
 )
 
 

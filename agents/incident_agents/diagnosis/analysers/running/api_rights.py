@@ -8,9 +8,11 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.absence import all_read
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
+from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
 _GROUP = re.compile(r'in API group \\?"(?P<group>[^"\\]{0,253})\\?"')
@@ -68,7 +70,7 @@ def lacking(case: Case, line: str, place: str, account: str, verb: str, resource
     name = f"{fields.text(role, 'kind')} {fields.name(role)}"
     return Lacking(
         f", for its {name} has no such rule",
-        f"Add to {name}: {rule}.",
+        Remedy(f"Add to {name}: {rule}.", target=reference(role)),
         (citing.of_object(role, "rules"), citing.of_object(binding, "roleRef")),
     )
 
@@ -88,7 +90,10 @@ def _astray(binding: Object, meant: str, place: str) -> Lacking:
     name = f"{fields.text(binding, 'kind')} {fields.name(binding)}"
     return Lacking(
         f", for {name} gives that right to the account of that name in namespace {meant}",
-        f"Correct the subject of {name}: its ServiceAccount is in namespace {place}, not {meant}.",
+        Remedy(
+            f"Correct the subject of {name}: its ServiceAccount is in namespace {place}, not {meant}.",
+            target=reference(binding),
+        ),
         (citing.of_object(binding, "subjects"),),
     )
 
@@ -101,7 +106,7 @@ def _without_role(case: Case, binding: Object) -> Lacking | None:
     bound = f"{fields.text(binding, 'kind')} {fields.name(binding)}"
     return Lacking(
         f", for {kind} {name} does not exist, which {bound} gives it",
-        f"Create {kind} {name} again: {bound} still names it.",
+        Remedy(f"Create {kind} {name} again: {bound} still names it.", target=f"{kind}/{name}", creates_target=True),
         (citing.of_object(binding, "roleRef"),),
     )
 

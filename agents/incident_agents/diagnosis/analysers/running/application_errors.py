@@ -17,6 +17,7 @@ from incident_agents.diagnosis.analysers.stores.lagging import backlogs
 from incident_agents.diagnosis.analysers.stores.rival_masters import rival_masters
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_agents.diagnosis.symptoms.alerts import alerted
 from incident_agents.diagnosis.symptoms.failure_rate import failing
@@ -35,7 +36,7 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.api.causes.facts import KNOWN
 from incident_commander.evidence import citing, fields, pods
-from incident_commander.evidence.evidence import Log, target_of
+from incident_commander.evidence.evidence import Log, reference, target_of
 from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import head_of
@@ -211,7 +212,7 @@ def _finding(case: Case, workload: Workload, said: _Said, node: str) -> Finding:
     facts = {**said.told.advice, **remedy, "resource": error.resource}
     account = account_of(case, workload) if error.right else None
     if account is not None:
-        facts["remedy"] = grant(account, said.told.named)
+        facts["remedy"] = Remedy(grant(account, said.told.named), target=reference(account))
     other = watcher(case, workload) if error.by_others else None
     if other is not None:
         shared = f"; {fields.text(other, 'kind')} {fields.name(other)} has the same address asked{shared}"
@@ -223,7 +224,9 @@ def _finding(case: Case, workload: Workload, said: _Said, node: str) -> Finding:
     keeper = forgetful(case, store or workload) if error.coordinated else None
     if keeper is not None:
         shared = f"; {keeper.ref} has no volume, so that what it kept went with its pod{shared}"
-        facts["remedy"] = f"Give {keeper.ref} a volume that stays (volumeClaimTemplates). {error.remedy}"[:256]
+        facts["remedy"] = Remedy(
+            f"Give {keeper.ref} a volume that stays (volumeClaimTemplates). {error.remedy}", target=keeper.ref
+        )
     whose = f" of {workload.ref}" if store is not None else ""
     where = f"; only on node {node}" if node else shared
     did = "ended" if _gave_up(workload) else "runs"

@@ -13,6 +13,7 @@ from incident_agents.diagnosis.analysers.infrastructure.crowding import at_crowd
 from incident_agents.diagnosis.analysers.startup.keys import has_variable
 from incident_agents.diagnosis.case import Case, grouped, probe_kills
 from incident_agents.diagnosis.finding import LONGEST, Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms import known_errors
 from incident_agents.diagnosis.symptoms.config_edits import was_restarted_for_edit
 from incident_agents.diagnosis.symptoms.exit_reason import ExitReason, exit_reason
@@ -55,7 +56,9 @@ _MANY = 5
 """So many restarts are a symptom even when the container is ready in between."""
 _UNDERSTOOD = 16
 """Points of confidence where it is known what its last words mean."""
-_ENDS_WELL = "Its command ends, and nothing failed: let it run in the foreground, or make it a Job."
+_ENDS_WELL = Remedy(
+    explanation="Its command ends, and nothing failed:", action="let it run in the foreground, or make it a Job."
+)
 _HOOK = (
     "Mend the command of its postStart hook, or let it succeed in any case (|| true): it runs beside the program, "
     "which may not be ready yet."
@@ -130,7 +133,9 @@ def _misplaced(case: Case, workload: Workload, crash: _Crash, said: str, changed
     if "image" in changed and (other := _exchanged(workload, name)):
         return Over(
             f"; it has the image of container {other}, and that one its own",
-            f"Give containers {name} and {other} of {workload.short} their own images again.",
+            Remedy(
+                f"Give containers {name} and {other} of {workload.short} their own images again.", target=workload.short
+            ),
         )
     return mounted_over(case, crash.pod, crash.container, crash.message, said, new="volumes" in changed)
 
@@ -296,7 +301,10 @@ def _ends_well(container: pods.Container) -> str:
     found = _LIMITED.search(written)
     if found is None:
         return _ENDS_WELL
-    return f"It ends as it is told to, after so much work: take {found[0].strip()} out of its arguments."
+    return Remedy(
+        explanation="It ends as it is told to, after so much work:",
+        action=f"take {found[0].strip()} out of its arguments.",
+    )
 
 
 def _only_node(workload: Workload, sick: list[Object]) -> str:

@@ -11,6 +11,7 @@ from incident_agents.diagnosis.analysers.infrastructure.node_words import remedy
 from incident_agents.diagnosis.analysers.infrastructure.removers import removed
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -122,9 +123,11 @@ def _of_node(case: Case, name: str, evicted: list[tuple[Workload, Object, Citati
     uses = ""
     if taker is not None and greedy is not None:
         uses = f"; container {greedy['container']} used {greedy['used']} and requests {greedy['request']}"
-        facts["remedy"] = (
-            f"Raise the request for {resource} of container {greedy['container']} in {taker.short} to what it uses "
-            f"({greedy['used']}): then it is put where there is room."
+        facts["remedy"] = Remedy(
+            f"Raise the request for {resource} of container {greedy['container']} in "
+            f"{taker.short} to what it uses ({greedy['used']}): then it is put where there is "
+            "room.",
+            target=taker.short,
         )
     elif (error := told(evicted[0][2].value)) is not None:
         facts["remedy"] = remedy_on(error, name)

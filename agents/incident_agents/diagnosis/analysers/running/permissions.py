@@ -9,6 +9,7 @@ from typing import Any
 from incident_agents.diagnosis.analysers.running.api_rights import cluster_wide, lacking
 from incident_agents.diagnosis.case import Case, claim_of
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.exit_reason import exit_reason
 from incident_agents.diagnosis.symptoms.log_matches import last_said
 from incident_agents.diagnosis.symptoms.log_matches import said as said_again
@@ -144,9 +145,10 @@ def _writable(pod: Object, mount: dict[str, Any]) -> str:
         return f"Such a volume is always read-only: let an init container copy its files to an emptyDir at {path}."
     if fields.flag(mount, "readOnly") or fields.flag(volume, "persistentVolumeClaim", "readOnly"):
         return f"Take readOnly from the mount at {path} and its volume, or let the program write elsewhere."
-    return (
-        f"The pod does not ask for {path} to be read-only; disks become so after errors. Look at its node (dmesg) and "
-        "its storage, then delete the pod, so that the volume is mounted anew."
+    return Remedy(
+        explanation=f"The pod does not ask for {path} to be read-only;",
+        action="disks become so after errors. Look at its node (dmesg) and its storage, then delete the "
+        "pod, so that the volume is mounted anew.",
     )
 
 

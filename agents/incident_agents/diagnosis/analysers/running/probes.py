@@ -96,6 +96,8 @@ class _Verdict:
     cited: tuple[Citation, ...] = ()
     avoid: str = ""
     check: FailedCheck | None = None
+    quote: str = ""
+    """What the health endpoint reports."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -209,6 +211,7 @@ def _finding(case: Case, group: list[Failing], verdict: _Verdict) -> Finding:
             "avoid": verdict.start.avoid if verdict.start is not None else verdict.avoid,
         },
     )
+    finding = replace(finding, quote=verdict.quote)
     migrates = verdict.start is not None and verdict.start.migrates
     if not migrates and (finding.cause is not Cause.APP_NOT_ANSWERING or _never_answered(group)):
         return finding
@@ -318,12 +321,12 @@ def _answered(case: Case, failing: Failing, code: int) -> _Verdict:
             f"Let it take requests for {host} too (trusted domains, allowed hosts), or have "
             "the probe send a host that it takes: httpGet.httpHeaders, name Host.",
         )
-    words = f"is answered with {code}: the application says it is not well"
+    prefix, report = f"is answered with {code}: the application says", "it is not well"
     if (check := failed_check(case, failing)) is None:
-        return _Verdict(72, words)
+        return _Verdict(72, f"{prefix} {report}", quote=report)
     missed = written(check.missed.host, check.missed.port) if check.missed is not None else ""
-    words = f"{words}, as its check {check.name} fails{f', which does not reach {missed}' if missed else ''}"
-    found = _Verdict(72, words, cited=(check.cited,), check=check)
+    report = f"{report}, as its check {check.name} fails{f', which does not reach {missed}' if missed else ''}"
+    found = _Verdict(72, f"{prefix} {report}", cited=(check.cited,), check=check, quote=report)
     if failing.probe != "liveness" or not check.of_others:
         return found
     remedy = _ONLY_ITSELF.format(missed[:60] or f"what its check {check.name} does not reach")

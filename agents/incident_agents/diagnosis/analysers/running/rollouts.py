@@ -140,11 +140,13 @@ def _shut(case: Case, workload: Workload) -> list[Finding]:
             ]
         else:
             evidence.append(citing.of_object(pod, "spec.readinessGates"))
+        state = why if gate in set_ else "<unset>"  # the lookup key for tools.toml
         if gate not in set_ and (paused := _paused_owner(case, pod)) is not None:
             owner, path = paused
             why += f", and its {fields.text(owner, 'kind')} {fields.name(owner)} is paused"
+            state += f" paused={fields.text(owner, 'kind')} {fields.name(owner)}"
             evidence.append(citing.of_object(owner, path))
-        known = tools.advice("ReadinessGate", pod, f"{gate}: {why}")
+        known = tools.advice("ReadinessGate", pod, f"{gate}: {state}")
         # A paste does not tell how long ago its newest fact was: what does not pass by itself counts at once.
         since = fields.moment(pod, "status", "conditions", at, "lastTransitionTime")
         if since is not None and case.now - since < _OPENS and not (case.evidence.pasted and known and gate in set_):

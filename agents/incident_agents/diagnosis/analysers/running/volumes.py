@@ -10,6 +10,7 @@ from incident_agents.diagnosis.analysers.running.fillers import filler
 from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
 from incident_agents.diagnosis.metrics.volumes import BYTES, INODES, Fill, fills
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.alerts import fires
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -31,9 +32,10 @@ QUESTION = Question(
 _NO_SPACE, _WATCHES = phrases("DiskFull"), phrases("TooManyWatches")
 _FULL = 0.95
 _FILLING = 0.88
-_FEWER_FILES = (
-    "It holds too many files, however small (df -i): find the folder with du --inodes, and delete small files that "
-    "nobody needs, as old sessions and caches; or expand the claim, which adds inodes too."
+_FEWER_FILES = Remedy(
+    explanation="It holds too many files, however small (df -i):",
+    action="find the folder with du --inodes, and delete small files that nobody needs, as old sessions "
+    "and caches; or expand the claim, which adds inodes too.",
 )
 
 

@@ -14,6 +14,7 @@ from incident_agents.diagnosis.absence import all_read
 from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import told_by_product
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
 from incident_agents.diagnosis.topology.controllers import responsible, title
@@ -59,31 +60,46 @@ _REFUSALS = (
     Failure(
         "VolumeDriverBusy",
         "",
-        "Its driver still waits for an earlier attempt: look at the storage behind StorageClass {class}, which does "
-        "not "
-        "answer or has no healthy disks (Ceph: ceph status; else the log of the driver's provisioner).",
+        Remedy(
+            explanation="Its driver still waits for an earlier attempt:",
+            action="look at the storage behind StorageClass {class}, which does not answer or has no "
+            "healthy disks (Ceph: ceph status; else the log of the driver's provisioner).",
+        ),
     ),
     Failure(
         "StorageFull",
         "",
-        "The storage behind StorageClass {class} has no room: free some, add disks, or ask for less.",
+        Remedy(
+            explanation="The storage behind StorageClass {class} has no room:",
+            action="free some, add disks, or ask for less.",
+        ),
     ),
     Failure(
         "StorageRefused",
         "",
-        "Let the driver of StorageClass {class} create volumes: its cloud identity lacks that right (on AWS the policy "
-        "AmazonEBSCSIDriverPolicy for its ServiceAccount).",
+        Remedy(
+            "Let the driver of StorageClass {class} create volumes: its cloud identity lacks that "
+            "right (on AWS the policy AmazonEBSCSIDriverPolicy for its ServiceAccount).",
+            target="StorageClass/{class}",
+        ),
     ),
     Failure(
         "StorageSecretMissing",
         "",
-        "Create the Secret that the parameters of StorageClass {class} name (provisioner-secret-name), or correct "
-        "them.",
+        Remedy(
+            "Create the Secret that the parameters of StorageClass {class} name "
+            "(provisioner-secret-name), or correct them.",
+            target="StorageClass/{class}",
+        ),
     ),
     Failure(
         "StorageParameterWrong",
         "",
-        "Correct the parameters of StorageClass {class}: its driver does not know or accept what the message names.",
+        Remedy(
+            "Correct the parameters of StorageClass {class}: its driver does not know or accept what "
+            "the message names.",
+            target="StorageClass/{class}",
+        ),
     ),
 )
 """Why a provisioner makes no volume, in its own words."""
@@ -107,7 +123,10 @@ def _pinned(case: Case, claim: Object) -> _Why | None:
                 90,
                 "",
                 (citing.of_object(workload.object, "spec.template.spec.nodeName"),),
-                f"Take nodeName out of {workload.short}, and use nodeSelector: kubernetes.io/hostname: {node}.",
+                Remedy(
+                    f"Take nodeName out of {workload.short}, and use nodeSelector: kubernetes.io/hostname: {node}.",
+                    target=workload.short,
+                ),
             )
     return None
 
@@ -143,7 +162,10 @@ def _unbound(case: Case, claim: Object, phase: str) -> Finding | None:
         if known
         else refused[0].remedy.replace("{class}", class_name)
         if refused is not None
-        else by_cloud and f"It is the driver of StorageClass {class_name} that fails. {by_cloud}",
+        else by_cloud
+        and Remedy(
+            f"It is the driver of StorageClass {class_name} that fails. {by_cloud}", target=f"StorageClass/{class_name}"
+        ),
     )
     evidence = [citing.of_object(claim, "status.phase"), *(citing.of_event(e) for e in bad[:2]), *why.evidence]
     workloads = [w for p in users if (w := case.workload_of(p)) is not None]
@@ -216,9 +238,10 @@ def _why(case: Case, claim: Object) -> _Why | None:
     return _Why(wrong[0], words, 93 if len(wrong) == 1 else 82, name, tuple(evidence), remedy)
 
 
-_FREED = (
-    "Its data is still there. To have the new claim take it, remove the old claim from the volume: kubectl patch pv "
-    """{volume} --type json -p '[{{"op":"remove","path":"/spec/claimRef"}}]'"""
+_FREED = Remedy(
+    explanation="Its data is still there.",
+    action="To have the new claim take it, remove the old claim from the volume: kubectl patch pv "
+    '{volume} --type json -p \'[{{"op":"remove","path":"/spec/claimRef"}}]\'',
 )
 
 
@@ -270,9 +293,11 @@ def _class_missing(case: Case, claim: Object, class_name: str) -> _Why | None:
     if not class_name or not (told or all_read(case.evidence, kinds.STORAGE_CLASS)):
         return None
     cited = (citing.of_object(claim, "spec.storageClassName"),)
-    remedy = (
-        f"Create StorageClass {class_name}; or delete the claim, and make it again with one that there is (kubectl get "
-        "storageclass): its class cannot be changed."
+    remedy = Remedy(
+        f"Create StorageClass {class_name}; or delete the claim, and make it again with one that "
+        "there is (kubectl get storageclass): its class cannot be changed.",
+        target=f"StorageClass/{class_name}",
+        creates_target=True,
     )
     return _Why("StorageClassMissing", f"storage class {class_name} does not exist", 92, "", cited, remedy)
 

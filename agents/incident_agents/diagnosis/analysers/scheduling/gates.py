@@ -10,6 +10,7 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 
@@ -30,7 +31,10 @@ def gated(case: Case) -> Iterator[Finding]:
         waited = case.now - (fields.created(held[0]) or case.now)
         queued = any(gate.startswith(_QUEUE) for gate in gates)
         remedy = (
-            f"It waits for its turn; its Workload says for what: kubectl describe workloads -n {workload.namespace}"
+            Remedy(
+                explanation="It waits for its turn;",
+                action=f"its Workload says for what: kubectl describe workloads -n {workload.namespace}",
+            )
             if queued
             else f"See whether the controller that sets {reason} runs, and what it waits for: it takes the gate away."
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -41,7 +42,10 @@ def loosened(case: Case, pod: Object, constraint: str) -> str:
     if constraint in ("podAntiAffinity", "hostPort"):
         rule = "its podAntiAffinity" if constraint == "podAntiAffinity" else "its hostPort"
         looser = ", or make the rule preferred instead of required" if constraint == "podAntiAffinity" else ""
-        return f"Each pod of {short} wants a node for itself ({rule}): add a node, or run fewer replicas{looser}."
+        return Remedy(
+            f"Each pod of {short} wants a node for itself ({rule}): add a node, or run fewer replicas{looser}.",
+            target=short,
+        )
     return _spread(case, pod, workload, short) if constraint == "topologySpreadConstraints" else ""
 
 
@@ -59,7 +63,9 @@ def unlabelled(case: Case, pod: Object) -> str:
 def _spread(case: Case, pod: Object, workload: Workload | None, short: str) -> str:
     anyway = f"whenUnsatisfiable: ScheduleAnyway in topologySpreadConstraints of {short}"
     if (key := unlabelled(case, pod)) in RENAMED:
-        return f"Write {RENAMED[key]} as topologyKey of {short}: nodes do not have the old label any more."
+        return Remedy(
+            f"Write {RENAMED[key]} as topologyKey of {short}: nodes do not have the old label any more.", target=short
+        )
     if key:
         return (
             f"Set {anyway}, or a topologyKey that the nodes have; or label each: kubectl label nodes NODE {key}=VALUE"
@@ -93,10 +99,14 @@ def _labelled(nodes: Sequence[Object], selector: Mapping[str, str], short: str) 
         if any(placement.labels_of(node).get(key) == value for node in nodes):
             continue
         if (now := RENAMED.get(key)) is not None:
-            return f"Write {now} instead of {key} in nodeSelector of {short}: nodes do not have the old label any more."
-        return (
-            f"No node has the label {key}={value}: correct nodeSelector of {short}, or: kubectl label nodes NODE "
-            f"{key}={value}"
+            return Remedy(
+                f"Write {now} instead of {key} in nodeSelector of {short}: nodes do not have the old label any more.",
+                target=short,
+            )
+        return Remedy(
+            explanation=f"No node has the label {key}={value}:",
+            action=f"correct nodeSelector of {short}, or: kubectl label nodes NODE {key}={value}",
+            target=short,
         )
     return ""
 

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.reasons.changes import ago
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.statement import Citation
@@ -48,7 +49,9 @@ def preempted(case: Case, workload: Workload) -> Preemption | None:
     words = f"{who} took the place of one before it, by its higher priority (PriorityClass {name})"
     if not fields.flag(class_, "globalDefault"):
         return Preemption(
-            words, f"Give {who} a lower PriorityClass, or {workload.short} one as high; or add nodes.", cited
+            words,
+            Remedy(f"Give {who} a lower PriorityClass, or {workload.short} one as high; or add nodes.", target=who),
+            cited,
         )
     since = f" since {ago(case, made).removesuffix(' ago')}" if made is not None else ""
     return Preemption(

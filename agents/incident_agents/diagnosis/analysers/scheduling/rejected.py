@@ -11,6 +11,7 @@ from collections.abc import Iterator
 
 from incident_agents.diagnosis.case import Case, grouped
 from incident_agents.diagnosis.finding import Finding, of_object, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
@@ -64,16 +65,20 @@ def _past_scheduler(workload: Workload, refused: list[Object]) -> Finding | None
         return None
     where = f"node {bound}" if bound else "their node"
     words = f"{where} has too little {resource} left, and refuses pods of {workload.ref} ({reason})"
-    remedy = (
-        f"If spec.nodeName in the template of {workload.short} passes by the scheduler, replace it by a nodeSelector; "
-        f"else see who takes {resource} on their node past it (static pods, a second scheduler)."
+    remedy = Remedy(
+        f"If spec.nodeName in the template of {workload.short} passes by the scheduler, replace "
+        f"it by a nodeSelector; else see who takes {resource} on their node past it (static pods, "
+        "a second scheduler).",
+        target=workload.short,
     )
     evidence = [citing.of_object(pod, "status.reason") for pod in refused[-2:]]
     if bound:
         words += ": nodeName puts them there, past the scheduler"
-        remedy = (
-            f"Replace nodeName in the template of {workload.short} by a nodeSelector, so that the scheduler places its "
-            f"pods. If it must be node {bound}, free {resource} there, or request less."
+        remedy = Remedy(
+            f"Replace nodeName in the template of {workload.short} by a nodeSelector, so that the "
+            f"scheduler places its pods. If it must be node {bound}, free {resource} there, or "
+            "request less.",
+            target=workload.short,
         )
         evidence.insert(0, citing.of_object(workload.object, "spec.template.spec.nodeName"))
     return of_workload(

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import timedelta
 
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
@@ -97,10 +98,11 @@ def scale_up(case: Case, pod: Object) -> ScaleUp | None:
     return found
 
 
-_FROM_ZERO = (
-    "The autoscaler may know no ephemeral-storage of a group with 0 nodes: state it in the group's node template (AWS: "
-    "tag k8s.io/cluster-autoscaler/node-template/resources/ephemeral-storage), or keep one node. If its disks are too "
-    "small, request less."
+_FROM_ZERO = Remedy(
+    explanation="The autoscaler may know no ephemeral-storage of a group with 0 nodes:",
+    action="state it in the group's node template (AWS: tag "
+    "k8s.io/cluster-autoscaler/node-template/resources/ephemeral-storage), or keep one node. If "
+    "its disks are too small, request less.",
 )
 """https://github.com/kubernetes/autoscaler/issues/1650 and https://github.com/kubernetes/autoscaler/issues/1869"""
 _COMES = "the autoscaler adds a node for it"

@@ -15,6 +15,7 @@ from incident_agents.diagnosis.analysers.scheduling.rejected import refused
 from incident_agents.diagnosis.analysers.scheduling.scale_ups import scale_up
 from incident_agents.diagnosis.case import Case, grouped
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology.controllers import (
     AUTOSCALER,
     CLOUD,
@@ -61,10 +62,14 @@ _PASSING = {
 _OF_VOLUMES = {
     "max volume count": "Add nodes, or delete volumes that nobody uses: each of these machines has as many as it can "
     "take.",
-    "ReadWriteOncePod": "Its claim serves one pod only: end the pod that has it (kubectl describe pvc: Used By), or "
-    "give each pod a claim of its own.",
-    "node affinity": "Its volume is in another zone, or on another node: add room there (kubectl describe pv says "
-    "where).",
+    "ReadWriteOncePod": Remedy(
+        explanation="Its claim serves one pod only:",
+        action="end the pod that has it (kubectl describe pvc: Used By), or give each pod a claim of its own.",
+    ),
+    "node affinity": Remedy(
+        explanation="Its volume is in another zone, or on another node:",
+        action="add room there (kubectl describe pv says where).",
+    ),
 }
 """By words of the scheduler, where no more is known."""
 _RETOLD, _PASSES = 4, 26
@@ -325,9 +330,10 @@ def _details(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[str, st
             )
         facts = {"claim": claim, "remedy": remedy}
         if "node affinity" in reason.detail and _bound_first(case, pod):
-            facts["remedy"] = (
-                "Its volume was made before a node was chosen: make the StorageClass anew with volumeBindingMode: "
-                f"WaitForFirstConsumer, then claim {claim} and the pod. No pod has used that claim yet."
+            facts["remedy"] = Remedy(
+                explanation="Its volume was made before a node was chosen:",
+                action="make the StorageClass anew with volumeBindingMode: WaitForFirstConsumer, then "
+                f"claim {claim} and the pod. No pod has used that claim yet.",
             )
             facts["avoid"] = "deleting a claim that a pod has used: its data may go with it"
         where = f"claim {claim}{f', whose volume is at {place}' if place else ''}"

@@ -19,6 +19,7 @@ from incident_agents.diagnosis.analysers.startup.pull_failures import (
 )
 from incident_agents.diagnosis.case import Case, grouped
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_agents.diagnosis.topology.names import nearest
 from incident_agents.diagnosis.topology.registries import serving
@@ -109,7 +110,10 @@ def _findings(case: Case, workload: Workload, sick: list[Object], container: pod
         # What is wrong with the image itself is taken back with the revision that brought it.
         remedy = "" if back and failure.cause is Cause.IMAGE_NOT_FOUND else failure.remedy.format_map(known)
         if failure.cause is Cause.IMAGE_NOT_FOUND and (now := moved(image)):
-            remedy = f"Its publisher moved it: name {now[:120]}, a copy in a registry of your own, or a newer image."
+            remedy = Remedy(
+                explanation="Its publisher moved it:",
+                action=f"name {now[:120]}, a copy in a registry of your own, or a newer image.",
+            )
         advice = advice_about(said)
         yield of_workload(
             failure.cause,
@@ -194,7 +198,10 @@ def _known(case: Case, workload: Workload, pod: Object, image: str, absent: list
     reference = image_reference.parsed(image)
     node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
     secrets = " or ".join(image_reference.pull_secrets(pod))
-    login = f"Give it one: a Secret for {reference.host} in the imagePullSecrets of {workload.short}."
+    login = Remedy(
+        f"Give it one: a Secret for {reference.host} in the imagePullSecrets of {workload.short}.",
+        target=workload.short,
+    )
     if image_reference.logged_in_by_node(case, pod, image):
         login = (
             f"Renew the credentials by which the nodes log in to {reference.host} (their cloud identity, a service "

@@ -10,6 +10,7 @@ from typing import Any
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.log_matches import last_said
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -151,7 +152,10 @@ def _finding(workload: Workload, pod: Object, container: pods.Container, wanted:
         remedy = (
             f"Change the subPath of its mount from {key} to {near[0]}, the key that {source.kind} {source.name} has."
             if near
-            else f"Add the key {key} to {source.kind} {source.name}, or correct the subPath; then replace the pods."
+            else Remedy(
+                f"Add the key {key} to {source.kind} {source.name}, or correct the subPath; then replace the pods.",
+                target=f"{source.kind}/{source.name}",
+            )
         )
     return of_workload(
         Cause.CONFIG_MISSING,

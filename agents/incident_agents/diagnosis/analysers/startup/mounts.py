@@ -10,6 +10,7 @@ from incident_agents.diagnosis.analysers.custom import tools
 from incident_agents.diagnosis.analysers.startup.startup import waits_for_start
 from incident_agents.diagnosis.case import Case, claim_of, grouped
 from incident_agents.diagnosis.finding import Finding, Needs, Question, of_object, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.known_errors import advice_about
 from incident_agents.diagnosis.symptoms.platform_failures import Failure, recognised
 from incident_agents.diagnosis.topology.controllers import responsible
@@ -48,8 +49,10 @@ _FAILURES = (
     Failure(
         "MultiAttach",
         "it is still attached to another node",
-        "A Deployment whose volume serves one node needs strategy Recreate: its old pod waits for the new one. Else "
-        "wait until the pod that has it has ended.",
+        Remedy(
+            explanation="A Deployment whose volume serves one node needs strategy Recreate:",
+            action="its old pod waits for the new one. Else wait until the pod that has it has ended.",
+        ),
     ),
     Failure(
         "VolumeDriverMissing",
@@ -61,7 +64,11 @@ _FAILURES = (
     Failure(
         "SecretProviderMissing",
         "SecretProviderClass {provider} does not exist",
-        "Create SecretProviderClass {provider} in the namespace of the pod, or correct its name there.",
+        Remedy(
+            "Create SecretProviderClass {provider} in the namespace of the pod, or correct its name there.",
+            target="SecretProviderClass/{provider}",
+            creates_target=True,
+        ),
     ),
     Failure(
         "SecretStoreRefused",

@@ -9,6 +9,7 @@ from incident_agents.diagnosis.analysers.running.raised_settings import raised_s
 from incident_agents.diagnosis.analysers.stores.sessions import with_holder
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.scalings import growth
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.workload import Workload
@@ -45,8 +46,11 @@ def with_taker(case: Case, finding: Finding, store: Workload | None) -> Finding:
                 ),
                 facts={
                     **finding.facts,
-                    "remedy": f"Set {more.name} of {caller.short} back to {more.before}, or as low as {pods} pods and "
-                    f"all others fit into the connections of {store.name}.",
+                    "remedy": Remedy(
+                        f"Set {more.name} of {caller.short} back to {more.before}, or as low as "
+                        f"{pods} pods and all others fit into the connections of {store.name}.",
+                        target=caller.short,
+                    ),
                     "avoid": _IN_VAIN,
                 },
                 about=finding.about | {caller.ref},
@@ -67,8 +71,12 @@ def _with_more_pods(case: Case, finding: Finding, caller: Workload, store: Workl
         evidence=(*finding.evidence[:2], citing.of_event(ups[0].event), *finding.evidence[2:]),
         facts={
             **finding.facts,
-            "remedy": f"Scale {caller.short} back to {before} replicas (or its autoscaler's maximum), or make its pool "
-            f"so small that {now} pods and all others fit into the connections of {store.name}.",
+            "remedy": Remedy(
+                f"Scale {caller.short} back to {before} replicas (or its autoscaler's "
+                f"maximum), or make its pool so small that {now} pods and all others fit "
+                f"into the connections of {store.name}.",
+                target=caller.short,
+            ),
             "avoid": _IN_VAIN,
         },
         about=finding.about | {caller.ref},

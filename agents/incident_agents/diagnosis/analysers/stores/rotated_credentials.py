@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from incident_agents.diagnosis.case import Case
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.symptoms.config_edits import outdated
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.api import kinds
@@ -73,7 +74,7 @@ def _starts(workload: Workload) -> list[datetime]:
 def _restart(workload: Workload, source: str) -> str:
     """So that it is read again."""
     restart = f"kubectl rollout restart {workload.short} -n {workload.namespace}"
-    return f"Restart {workload.short}, so it reads {source} again: {restart}"
+    return Remedy(f"Restart {workload.short}, so it reads {source} again: {restart}", target=workload.short)
 
 
 @dataclass(frozen=True, slots=True)
@@ -96,11 +97,16 @@ def unread(case: Case, store: Workload) -> Unread | None:
     source = outdated(store)
     if not source:
         skipped = any(any(listened.holding(("skipping initialization",))) for listened in case.listen_to(store))
-        return Unread(_OLD_VOLUME.format(store.short), _ALTER.format(store.short), kept=True) if skipped else None
+        return (
+            Unread(_OLD_VOLUME.format(store.short), Remedy(_ALTER.format(store.short), target=store.short), kept=True)
+            if skipped
+            else None
+        )
     words = f"{source} was changed after {store.short} had read it"
     if any(claims_of(pod) for pod in store.living):
-        remedy = (
-            f"Set the new password in {store.short} as well (ALTER USER): it reads {source} for an empty volume alone."
+        remedy = Remedy(
+            f"Set the new password in {store.short} as well (ALTER USER): it reads {source} for an empty volume alone.",
+            target=store.short,
         )
         return Unread(words, remedy, kept=True)
     return Unread(words, _restart(store, source), kept=False)

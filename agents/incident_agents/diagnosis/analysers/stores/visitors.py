@@ -8,6 +8,7 @@ from typing import Any
 
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.finding import Finding, of_workload
+from incident_agents.diagnosis.remedy import Remedy
 from incident_agents.diagnosis.topology import stores
 from incident_agents.diagnosis.topology.calls import calls
 from incident_agents.diagnosis.topology.configuration import Setting, settings
@@ -79,7 +80,9 @@ def _finding(
         "address": setting.address.host,
         "expected": expected,
         "problem": "Host",
-        "remedy": f"Point {setting.name} of {workload.short} in {place} to {expected}; until then "
+        "remedy": Remedy(
+            f"Point {setting.name} of {workload.short} in {place} to {expected}; until then ", target=workload.short
+        )
         + ("suspend it (spec.suspend: true)." if workload.kind == "CronJob" else "stop it."),
         "avoid": f"a restart of {store.name}, or of those who miss their data",
     }

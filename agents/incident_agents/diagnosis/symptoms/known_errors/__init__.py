@@ -40,6 +40,7 @@ from functools import cache, cached_property, lru_cache
 from pathlib import Path
 from typing import Any
 
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.logs import lexicon
 from incident_commander.evidence.logs.matcher import Phrases
@@ -87,6 +88,8 @@ class KnownError:
     until: str = ""
     system: str = ""
     """The file that it stands in."""
+    condition: str = "MemoryPressure"
+    """The node condition, if the cause is NodePressure."""
 
     @cached_property
     def _places(self) -> dict[str, int]:
@@ -135,7 +138,10 @@ def _known(
     name: str, *, phrases: Iterable[str] = (), meanings: Iterable[str] = (), cause: str = "", **rest: Any
 ) -> KnownError:
     told = Phrases(phrases) if phrases else lexicon.phrases(*(meanings or [name]))
-    return KnownError(name, phrases=told, cause=Cause(cause) if cause else None, **rest)
+    typed = {key: rest.pop(key) for key in Remedy.__slots__ if key in rest}
+    return KnownError(
+        name, Remedy(rest.pop("remedy"), **typed), phrases=told, cause=Cause(cause) if cause else None, **rest
+    )
 
 
 def _order(path: Path) -> tuple[int, str]:
