@@ -1,4 +1,4 @@
-"""Signed votes become a certificate: statements, rounds, quorums. Pure: keys, envelopes and ``now`` are arguments.
+"""Consensus: signed statements, voting rounds, quorums and certificates.
 
-For whoever signs, counts or verifies.
+This package is pure: keys, envelopes and ``now`` are passed as arguments.
 """

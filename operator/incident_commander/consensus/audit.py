@@ -1,7 +1,7 @@
-"""Everything about an Incident's decision that can be checked from the Incident and the public keys alone.
+"""Offline audit of an Incident's decision, using only the Incident and the agents' public keys.
 
-``verify_certificate`` answers whether a plan may be carried out. An audit answers a reader: which claims of
-the record were checked, and which is the first that is not so.
+``verify_certificate`` decides whether a plan may be executed. An audit reports each claim that was checked and the
+first one that failed.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from incident_commander.errors import InvalidCertificate, InvalidStatement
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """One claim. ``holds`` None: not checked, because one before it is false."""
+    """The result of checking one claim. ``holds`` is None if an earlier failure prevented the check."""
 
     claim: str
     holds: bool | None
@@ -31,30 +31,30 @@ class Finding:
 
 
 NOT_COVERED = (
-    "of the spec all but the target: alerts, severity, description; who spec.approval names, which admission proved "
-    "when it was made (approvals of older versions do not name spec.targetRef: then no claim about it is listed "
-    "above; the plan's own targets are always covered)",
-    "what was diagnosed: hypotheses, cause, assessment, forecast, story; and the agents' annotations",
+    "the spec, except for the target: alerts, severity, description and the approver's identity, which admission "
+    "control checked (votes from older versions do not sign spec.targetRef, in which case that check is not listed "
+    "above; the plan's targets are always covered)",
+    "the diagnosis (hypotheses, cause, assessment, forecast, story) and the agents' annotations",
     "which policy and mode applied",
-    "how it went: outcomes, verification, times, guards, but for contradictions",
-    "earlier rounds, whose plans are not on record any more; attempts left out where the status does not speak of them",
-    "conditions, timeline, and every free text",
+    "outcomes, verification, timestamps and guard results, which are only checked for contradictions",
+    "earlier rounds, whose plans are no longer stored, and removed attempts that the status does not refer to",
+    "conditions, the timeline and all free text",
 )
-"""What a good audit says nothing about, since no vote signs it."""
+"""Fields that no vote signs, and that a successful audit therefore does not cover."""
 MAX_INCIDENT = 256
-"""Characters of ``namespace/name`` in a statement."""
-_AFTER_A_DECISION = frozenset({Phase.AWAITING_APPROVAL, Phase.EXECUTING, Phase.VERIFYING, Phase.ROLLING_BACK})
-_OUTCOMES_OF_A_DECISION = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.ROLLED_BACK})
+"""Maximum length of ``namespace/name`` in a statement."""
+_DECIDED_PHASES = frozenset({Phase.AWAITING_APPROVAL, Phase.EXECUTING, Phase.VERIFYING, Phase.ROLLING_BACK})
+_DECIDED_OUTCOMES = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.ROLLED_BACK})
 _PLAN = "the plan is the one that was certified (digest recomputed)"
 _PERIOD = "the certificate had not expired when it was issued"
-_MEMBERS = "its members are the agents with a key that counted then"
-_QUORUM = "its quorum is not lower than these members and the policy require"
+_MEMBERS = "the certificate's members are the agents that had a valid key at the time"
+_QUORUM = "the quorum meets the minimum for these members and the policy"
 _VOTES = "every envelope is a signed approval of this Incident, round and plan, one for each agent"
-_ENOUGH = "the approvals make the quorum, every required role among them"
-_NAMED = "every approval names this Incident (namespace and name)"
-_ABOUT = "every approval names this Incident's target (spec.targetRef)"
-_ROUND = "the certificate is of the round that the status shows"
-_CARRIED_OUT = "what was carried out is what was certified, and the status does not contradict it"
+_QUORUM_REACHED = "the approvals reach the quorum and include every required role"
+_INCIDENT_NAME = "every approval names this Incident (namespace and name)"
+_TARGET = "every approval names this Incident's target (spec.targetRef)"
+_ROUND = "the certificate belongs to the round shown in the status"
+_EXECUTION = "the executed steps match the certified plan, and the status is consistent with them"
 _CLAIMS: tuple[tuple[str, frozenset[Reason]], ...] = (
     (_PLAN, frozenset({Reason.FOREIGN_INCIDENT, Reason.FOREIGN_PLAN})),
     (_PERIOD, frozenset({Reason.FROM_THE_FUTURE, Reason.EXPIRED})),
@@ -64,53 +64,53 @@ _CLAIMS: tuple[tuple[str, frozenset[Reason]], ...] = (
         _VOTES,
         frozenset({Reason.BAD_ENVELOPE, Reason.NOT_AN_APPROVAL, Reason.DUPLICATE_VOTE, Reason.WRONG_EXPIRY}),
     ),
-    (_ENOUGH, frozenset({Reason.QUORUM_NOT_REACHED, Reason.REQUIRED_ROLE_MISSING})),
+    (_QUORUM_REACHED, frozenset({Reason.QUORUM_NOT_REACHED, Reason.REQUIRED_ROLE_MISSING})),
 )
 
 
 def audit(incident: Incident, agents: Sequence[Agent], consensus_policy: ConsensusPolicy | None) -> list[Finding]:
-    """Check the record of ``incident``, as of when its certificate was issued. Nothing certified: one false finding."""
+    """Audit an Incident as of its certificate's issue time. A missing certificate yields one failed finding."""
     certificate, plan = incident.status.consensus.certificate, incident.status.plan
     if certificate is None or plan is None:
-        what = "certificate (status.consensus.certificate)" if certificate is None else "plan (status.plan)"
-        return [Finding("a plan was certified", False, f"there is no {what} in this Incident")]
+        missing = "certificate (status.consensus.certificate)" if certificate is None else "plan (status.plan)"
+        return [Finding("a plan was certified", False, f"there is no {missing} in this Incident")]
     return [
-        *_certificate(certificate, plan, incident, agents, consensus_policy),
-        _named(certificate, incident, agents),
-        *_about(certificate, incident, agents),
-        _recorded_votes(certificate, incident, agents),
-        _round(certificate, incident),
-        *_approval(plan, incident),
-        *_execution(certificate, plan, incident),
+        *_check_certificate(certificate, plan, incident, agents, consensus_policy),
+        _check_incident_name(certificate, incident, agents),
+        *_check_target(certificate, incident, agents),
+        _check_recorded_votes(certificate, incident, agents),
+        _check_round(certificate, incident),
+        *_check_approval(plan, incident),
+        *_check_execution(certificate, plan, incident),
     ]
 
 
 def nothing_decided(incident: Incident) -> bool:
-    """Whether the Incident neither has a decision nor claims one: then there is nothing to audit.
+    """Return True if the Incident neither has nor implies a decision, so there is nothing to audit.
 
-    A record that shows what only a decision leads to, and no certificate, is not undecided: it is false.
+    A status that implies a decision but has no certificate must fail the audit.
     """
     status = incident.status
-    claims = (
+    implies_decision = (
         status.consensus.decision is RoundDecision.CERTIFIED
-        or status.phase in _AFTER_A_DECISION
-        or status.outcome in _OUTCOMES_OF_A_DECISION
+        or status.phase in _DECIDED_PHASES
+        or status.outcome in _DECIDED_OUTCOMES
     )
-    return status.consensus.certificate is None and not status.execution.attempts and not claims
+    return status.consensus.certificate is None and not status.execution.attempts and not implies_decision
 
 
-def _certificate(
+def _check_certificate(
     certificate: Certificate,
     plan: Plan,
     incident: Incident,
     agents: Sequence[Agent],
     consensus_policy: ConsensusPolicy | None,
 ) -> Iterator[Finding]:
-    details = _details(certificate, plan)
+    details = _describe_claims(certificate, plan)
     if certificate.plan_digest != plan.digest == plan_digest(plan):
         detail = (
-            f"status.plan is another plan now ({plan.runbook}, {plan.digest}); the certified one, "
-            f"{certificate.plan_digest}, is not in this record any more"
+            f"status.plan has been replaced by another plan ({plan.runbook}, {plan.digest}); the certified plan "
+            f"{certificate.plan_digest} is no longer stored in this Incident"
         )
         yield Finding(_PLAN, False, detail)
         for claim, _ in _CLAIMS[1:]:
@@ -137,7 +137,7 @@ def _certificate(
         yield Finding(claim, True, details[claim])
 
 
-def _details(certificate: Certificate, plan: Plan) -> Mapping[str, str]:
+def _describe_claims(certificate: Certificate, plan: Plan) -> Mapping[str, str]:
     targets = ", ".join(dict.fromkeys(str(step.target) for step in plan.steps))
     return {
         _PLAN: f"{certificate.plan_digest}; it acts on {targets}",
@@ -145,47 +145,51 @@ def _details(certificate: Certificate, plan: Plan) -> Mapping[str, str]:
         _MEMBERS: ", ".join(member.agent for member in certificate.members),
         _QUORUM: f"{certificate.quorum} of {len(certificate.members)}, {certificate.faults} may be faulty",
         _VOTES: f"{len(certificate.envelopes)} envelopes",
-        _ENOUGH: "",
+        _QUORUM_REACHED: "",
     }
 
 
-def _named(certificate: Certificate, incident: Incident, agents: Sequence[Agent]) -> Finding:
+def _check_incident_name(certificate: Certificate, incident: Incident, agents: Sequence[Agent]) -> Finding:
     for envelope in certificate.envelopes:
         try:
             signed, _ = signed_vote(envelope, agents)
         except InvalidStatement:
-            return Finding(_NAMED, None)
+            return Finding(_INCIDENT_NAME, None)
         statement = signed.statement
         if statement.incident != incident.key[:MAX_INCIDENT]:
             return Finding(
-                _NAMED, False, f"this one reads {incident.key}, agent {statement.agent} signed {statement.incident}"
+                _INCIDENT_NAME,
+                False,
+                f"the Incident is {incident.key}, but agent {statement.agent} signed {statement.incident}",
             )
-    return Finding(_NAMED, True, incident.key)
+    return Finding(_INCIDENT_NAME, True, incident.key)
 
 
-def _about(certificate: Certificate, incident: Incident, agents: Sequence[Agent]) -> Iterator[Finding]:
-    """Nothing where no approval names a target, as those of older versions do not."""
-    reads, silent, named = incident.spec.about, 0, 0
+def _check_target(certificate: Certificate, incident: Incident, agents: Sequence[Agent]) -> Iterator[Finding]:
+    """Check the signed target. Yield nothing if no approval names one, as in older versions."""
+    target, without_target, with_target = incident.spec.about, 0, 0
     for envelope in certificate.envelopes:
         try:
             statement = signed_vote(envelope, agents)[0].statement
         except InvalidStatement:
-            yield Finding(_ABOUT, None)
+            yield Finding(_TARGET, None)
             return
         if statement.target is None:
-            silent += 1
-        elif statement.target != reads:
-            yield Finding(_ABOUT, False, f"it reads {reads}, agent {statement.agent} signed {statement.target}")
+            without_target += 1
+        elif statement.target != target:
+            yield Finding(
+                _TARGET, False, f"the target is {target}, but agent {statement.agent} signed {statement.target}"
+            )
             return
         else:
-            named += 1
-    if named:
-        older = f" ({silent} approvals of an older version name none)" if silent else ""
-        yield Finding(_ABOUT, True, reads + older)
+            with_target += 1
+    if with_target:
+        note = f" ({without_target} approvals from an older version name no target)" if without_target else ""
+        yield Finding(_TARGET, True, target + note)
 
 
-def _recorded_votes(certificate: Certificate, incident: Incident, agents: Sequence[Agent]) -> Finding:
-    claim = "every recorded vote says what its signed envelope says"
+def _check_recorded_votes(certificate: Certificate, incident: Incident, agents: Sequence[Agent]) -> Finding:
+    claim = "every recorded vote matches its signed envelope"
     recorded = {vote.envelope for vote in incident.status.consensus.votes}
     unrecorded = sum(envelope not in recorded for envelope in certificate.envelopes)
     if unrecorded:
@@ -209,56 +213,54 @@ def _recorded_votes(certificate: Certificate, incident: Incident, agents: Sequen
                 return Finding(
                     claim,
                     False,
-                    f"{name} of the vote of {vote.agent} reads {getattr(vote, name)!s}, signed is {value!s}",
+                    f"{name} of the vote of {vote.agent} is {getattr(vote, name)!s}, but the signed value is {value!s}",
                 )
     return Finding(claim, True, f"{len(incident.status.consensus.votes)} votes")
 
 
-def _round(certificate: Certificate, incident: Incident) -> Finding:
+def _check_round(certificate: Certificate, incident: Incident) -> Finding:
     consensus = incident.status.consensus
     if consensus.decision is not RoundDecision.CERTIFIED:
-        return Finding(
-            _ROUND, False, f"status.consensus.decision reads {consensus.decision}, and there is a certificate"
-        )
+        return Finding(_ROUND, False, f"status.consensus.decision is {consensus.decision}, but a certificate exists")
     for name in ("round", "plan_digest", "members", "faults", "quorum"):
         shown, certified = getattr(consensus, name), getattr(certificate, name)
         if shown != certified:
-            values = "" if name == "members" else f": {shown!s} there, {certified!s} in the certificate"
+            values = "" if name == "members" else f": {shown!s} in the status, {certified!s} in the certificate"
             return Finding(_ROUND, False, f"{name} of status.consensus differs{values}")
     return Finding(_ROUND, True, f"round {certificate.round}")
 
 
-def _approval(plan: Plan, incident: Incident) -> Iterator[Finding]:
-    acted = [a for a in _attempts(plan, incident) if a.steps]
+def _check_approval(plan: Plan, incident: Incident) -> Iterator[Finding]:
+    acted = [a for a in _list_plan_attempts(plan, incident) if a.steps]
     approval = incident.spec.approval
     if (incident.status.mode != Mode.APPROVE and plan.approval_reason is None) or not acted:
         return
-    claim = "a person approved exactly this plan before it was carried out"
+    claim = "a user approved exactly this plan before it was executed"
     if approval is None:
         yield Finding(claim, False, "spec.approval is empty")
     elif approval.plan_digest != plan.digest or approval.decision != "Approve":
-        yield Finding(claim, False, f"spec.approval says {approval.decision} of {approval.plan_digest}")
+        yield Finding(claim, False, f"spec.approval is {approval.decision} for plan {approval.plan_digest}")
     else:
-        yield Finding(claim, True, f"{approval.approver} (who that is was proven by admission, not by a signature)")
+        yield Finding(claim, True, f"{approval.approver} (identity checked by admission control, not by a signature)")
 
 
-def _execution(certificate: Certificate, plan: Plan, incident: Incident) -> Iterator[Finding]:
+def _check_execution(certificate: Certificate, plan: Plan, incident: Incident) -> Iterator[Finding]:
     if plan.digest != certificate.plan_digest:
-        yield Finding(_CARRIED_OUT, None)
+        yield Finding(_EXECUTION, None)
         return
-    false = next(contradictions(certificate, plan, incident), None)
-    if false is not None:
-        yield Finding(_CARRIED_OUT, False, false)
+    contradiction = next(contradictions(certificate, plan, incident), None)
+    if contradiction is not None:
+        yield Finding(_EXECUTION, False, contradiction)
         return
     attempts = incident.status.execution.attempts
     if not attempts:
-        yield Finding(_CARRIED_OUT, True, "the record has no attempt and claims none")
+        yield Finding(_EXECUTION, True, "no attempt is recorded, and the status implies none")
     for attempt in attempts:
-        told = f"{len(attempt.steps)} steps, {attempt.outcome}"
+        detail = f"{len(attempt.steps)} steps, {attempt.outcome}"
         if not of_certificate(attempt, certificate):
-            told = "not checked, its plan is not in this record any more"
-        yield Finding(_CARRIED_OUT, True, f"attempt {attempt.id}: {told}")
+            detail = "not checked, because its plan is no longer stored in this Incident"
+        yield Finding(_EXECUTION, True, f"attempt {attempt.id}: {detail}")
 
 
-def _attempts(plan: Plan, incident: Incident) -> list[Attempt]:
+def _list_plan_attempts(plan: Plan, incident: Incident) -> list[Attempt]:
     return [a for a in incident.status.execution.attempts if a.plan_digest == plan.digest]

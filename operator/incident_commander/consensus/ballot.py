@@ -1,4 +1,4 @@
-"""Whether a vote counts in the round that is open."""
+"""Validation of a vote against the open round."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from incident_commander.consensus.membership import is_quarantined
 from incident_commander.errors import InvalidStatement
 
 MAX_VOTE_ENVELOPE = 32_768
-"""Characters. Tighter than for statements: each vote stands up to three times in an Incident."""
+"""Maximum length in characters. Lower than for other statements: an Incident stores each vote up to three times."""
 
 
 def accept_vote(
@@ -27,28 +27,28 @@ def accept_vote(
     now: datetime,
     agent: str | None = None,
 ) -> RecordedVote:
-    """The vote, when it counts for this Incident, round and plan at ``now``.
+    """Return the vote if it is valid for this Incident, round and plan at ``now``.
 
-    ``agent``: the one in whose annotation it stood; another agent's vote does not count from there.
-    A replayed vote is one of another Incident, round or plan, or an expired one, and is named so.
-    Raises InvalidStatement with the reason.
+    ``agent`` owns the annotation that held the envelope; a vote by any other agent is rejected. Raises
+    InvalidStatement, whose reason identifies a replayed vote as expired or as belonging to another Incident, round or
+    plan.
     """
     signed, vote = signed_vote(envelope_text, agents)
     check_times(signed, now)
     statement = signed.statement
-    who = f"the vote of agent {statement.agent}"
+    subject = f"the vote of agent {statement.agent}"
     if agent is not None and agent != statement.agent:
-        raise InvalidStatement(StatementReason.WRONG_AGENT, f"{who} stands in the annotation of agent {agent}")
+        raise InvalidStatement(StatementReason.WRONG_AGENT, f"{subject} is stored in the annotation of agent {agent}")
     if statement.incident_uid != incident_uid:
         raise InvalidStatement(
             StatementReason.FOREIGN_INCIDENT,
-            f"{who} is about Incident {statement.incident} (uid {statement.incident_uid}), not uid {incident_uid}",
+            f"{subject} is about Incident {statement.incident} (uid {statement.incident_uid}), not uid {incident_uid}",
         )
     if vote.round != round_:
-        raise InvalidStatement(StatementReason.FOREIGN_ROUND, f"{who} is of round {vote.round}, not {round_}")
+        raise InvalidStatement(StatementReason.FOREIGN_ROUND, f"{subject} is for round {vote.round}, not {round_}")
     if vote.plan_digest != plan_digest:
         raise InvalidStatement(
-            StatementReason.FOREIGN_PLAN, f"{who} is about plan {vote.plan_digest}, not {plan_digest}"
+            StatementReason.FOREIGN_PLAN, f"{subject} is about plan {vote.plan_digest}, not {plan_digest}"
         )
     if is_quarantined(signed.agent, now):
         raise InvalidStatement(StatementReason.QUARANTINED, f"agent {statement.agent} is quarantined")
@@ -64,11 +64,11 @@ def accept_vote(
 
 
 def signed_vote(envelope_text: str, agents: Sequence[Agent]) -> tuple[Signed, Vote]:
-    """A vote whose signature holds, at whatever time. Raises InvalidStatement."""
+    """Verify a vote's signature without checking its validity period. Raises InvalidStatement."""
     signed = open_signed(envelope_text, agents, limit=MAX_VOTE_ENVELOPE)
     body = signed.statement.body
     if not isinstance(body, Vote):
         raise InvalidStatement(
-            StatementReason.NOT_A_VOTE, f"agent {signed.statement.agent} put a {body.type} where its vote belongs"
+            StatementReason.NOT_A_VOTE, f"agent {signed.statement.agent} published a {body.type} instead of a vote"
         )
     return signed, body

@@ -1,9 +1,8 @@
-"""Certificates: made by the coordinator, believed by nobody who has not verified them.
+"""Certificates, which the coordinator issues and every consumer verifies.
 
-A certificate is not signed: its envelopes prove it. Everything in it that decides anything is recomputed
-from the plan, the Agent resources and the policy. What remains free for its author is ``issuedAt`` (between
-the last vote and the expiry), a quorum above the required one, and ``quarantined`` of members, which can
-only take votes away.
+A certificate is not signed; its envelopes are the proof. Every field that affects a decision is recomputed from the
+plan, the Agent resources and the policy. The issuer controls only ``issuedAt`` (between the last vote and the expiry),
+a higher quorum than required, and the members' ``quarantined`` flags, which can only remove votes.
 """
 
 from __future__ import annotations
@@ -39,12 +38,11 @@ def issue(
     *,
     required_roles: Sequence[str],
 ) -> Certificate:
-    """A certificate from accepted votes, one for each approving member.
+    """Issue a certificate from accepted votes, with one envelope per approving member.
 
-    It expires with the first of its votes. Votes that expire more than ``SPREAD`` before the rest would cease
-    to make a quorum (and the required roles) are left out: one agent cannot shorten it by voting for a second.
-    ``required_roles``: of the policy; a vote that they need is never left out.
-    Raises InvalidCertificate (``QuorumNotReached`` or ``RequiredRoleMissing``).
+    The certificate expires with its earliest vote. Votes that expire more than ``SPREAD`` before the quorum and
+    ``required_roles`` would be lost are omitted, so that one short-lived vote cannot shorten its lifetime. Raises
+    InvalidCertificate (``QuorumNotReached`` or ``RequiredRoleMissing``).
     """
     entitled = {member.agent for member in members if not member.quarantined}
     approvals = {v.agent: v for v in votes if v.decision is Decision.APPROVE and v.agent in entitled}
@@ -77,38 +75,40 @@ def verify_certificate(
     consensus_policy: ConsensusPolicy | None,
     now: datetime | None,
 ) -> None:
-    """Return only when a quorum of ``agents`` approved exactly ``plan`` for that Incident, and it counts at ``now``.
+    """Raise InvalidCertificate unless a quorum approved this plan for this Incident and the votes are still valid.
 
-    ``now`` None is an audit of the past: everything (membership, keys, expiry, quarantine) is judged as of
-    ``certificate.issued_at``, which the certificate's author chose between the last vote and the expiry.
-    ``consensus_policy`` None asks for the default quorum. Raises InvalidCertificate.
+    If ``now`` is None, membership, keys, expiry and quarantine are audited as of ``certificate.issued_at``, which the
+    issuer chose between the last vote and the expiry. Without a ``consensus_policy`` the default quorum applies.
     """
     policy = consensus_policy or ConsensusPolicy()
     at = certificate.issued_at if now is None else now
     _check_subject(certificate, plan, incident_uid)
     _check_period(certificate, at)
-    present = _check_membership(certificate, agents, at)
+    members = _check_membership(certificate, agents, at)
     try:
-        required = quorum_of(len(present), policy.min_quorum)
+        required = quorum_of(len(members), policy.min_quorum)
     except TooFewAgents as error:
         raise InvalidCertificate(CertificateReason.TOO_FEW_AGENTS, str(error)) from None
-    if certificate.faults != tolerated_faults(len(present)):
+    if certificate.faults != tolerated_faults(len(members)):
         raise InvalidCertificate(
             CertificateReason.FAULTS,
-            f"it says that {certificate.faults} faults are tolerated; {len(present)} members tolerate "
-            f"{tolerated_faults(len(present))}",
+            f"the certificate claims that {certificate.faults} faults are tolerated; {len(members)} members tolerate "
+            f"{tolerated_faults(len(members))}",
         )
     if certificate.quorum < required:
         raise InvalidCertificate(
             CertificateReason.QUORUM_TOO_LOW,
-            f"its quorum is {certificate.quorum}; {len(present)} members and the policy require {required}",
+            f"the certificate's quorum is {certificate.quorum}; {len(members)} members and the policy require "
+            f"{required}",
         )
-    counted, lapsed = _approvals(certificate, agents, present, at)
-    _check_quorum(len(counted), certificate.quorum, {s.role for s in counted}, policy.required_roles, "; ".join(lapsed))
+    approvals, lapsed = _verify_approvals(certificate, agents, members, at)
+    _check_quorum(
+        len(approvals), certificate.quorum, {s.role for s in approvals}, policy.required_roles, "; ".join(lapsed)
+    )
 
 
 def flaw_of(certificate: Certificate, incident: Incident, plan: Plan, agents: Sequence[Agent], now: datetime) -> str:
-    """Why it proves nothing now, by the default quorum: the reason and a sentence. Empty when it holds."""
+    """Return why the certificate is invalid under the default quorum, or an empty string if it is valid."""
     uid = incident.metadata.uid
     try:
         verify_certificate(certificate, plan=plan, incident_uid=uid, agents=agents, consensus_policy=None, now=now)
@@ -121,8 +121,8 @@ def _check_subject(certificate: Certificate, plan: Plan, incident_uid: str) -> N
     if certificate.incident_uid != incident_uid or plan.incident_uid != incident_uid:
         raise InvalidCertificate(
             CertificateReason.FOREIGN_INCIDENT,
-            f"the certificate is about Incident uid {certificate.incident_uid!r}, the plan about "
-            f"{plan.incident_uid!r}; this one is {incident_uid!r}",
+            f"the certificate is for Incident uid {certificate.incident_uid!r} and the plan for "
+            f"{plan.incident_uid!r}; expected {incident_uid!r}",
         )
     try:
         recomputed = plan_digest(plan)
@@ -131,24 +131,25 @@ def _check_subject(certificate: Certificate, plan: Plan, incident_uid: str) -> N
     if not certificate.plan_digest == plan.digest == recomputed:
         raise InvalidCertificate(
             CertificateReason.FOREIGN_PLAN,
-            f"the certificate is for plan {certificate.plan_digest}; the plan calls itself "
-            f"{plan.digest or '(no digest)'} and its content is {recomputed}",
+            f"the certificate is for plan {certificate.plan_digest}; the plan's digest field is "
+            f"{plan.digest or '(no digest)'} and its content hashes to {recomputed}",
         )
 
 
 def _check_period(certificate: Certificate, at: datetime) -> None:
     if certificate.issued_at > at + CLOCK_SKEW:
         raise InvalidCertificate(
-            CertificateReason.FROM_THE_FUTURE, f"it was issued at {certificate.issued_at}, and it is {at}"
+            CertificateReason.FROM_THE_FUTURE,
+            f"the certificate's issue time {certificate.issued_at} is in the future (checked at {at})",
         )
     if at >= certificate.expires_at:
         raise InvalidCertificate(
-            CertificateReason.EXPIRED, f"it expired at {certificate.expires_at}, and it is judged at {at}"
+            CertificateReason.EXPIRED, f"the certificate expired at {certificate.expires_at} (checked at {at})"
         )
 
 
 def _check_membership(certificate: Certificate, agents: Sequence[Agent], at: datetime) -> list[Member]:
-    """The members as the Agent resources have them at that time, all of them in the certificate and no other."""
+    """Return the members at time ``at``, after checking that the certificate lists exactly those."""
     names = [agent.metadata.name for agent in agents]
     if len(set(names)) != len(names):
         raise InvalidCertificate(CertificateReason.DUPLICATE_AGENT, "two Agent resources have the same name")
@@ -160,43 +161,48 @@ def _check_membership(certificate: Certificate, agents: Sequence[Agent], at: dat
         absent = ", ".join(f"{a} ({r})" for a, r in sorted(actual - claimed)) or "none"
         raise InvalidCertificate(
             CertificateReason.MEMBERSHIP,
-            f"its members are not the agents with a key that counts: not an agent: {extra}; left out: {absent}",
+            f"the certificate's members differ from the agents with a valid key: unexpected: {extra}; missing: "
+            f"{absent}",
         )
     declared = {agent.metadata.name: {key.key_id for key in agent.spec.public_keys} for agent in agents}
     for member in certificate.members:
         if not member.key_ids or not set(member.key_ids) <= declared[member.agent]:
             raise InvalidCertificate(
-                CertificateReason.MEMBERSHIP, f"it lists keys for {member.agent} that are not in its Agent resource"
+                CertificateReason.MEMBERSHIP,
+                f"the certificate lists keys for {member.agent} that are not in its Agent resource",
             )
     return present
 
 
-def _approvals(
-    certificate: Certificate, agents: Sequence[Agent], present: Sequence[Member], at: datetime
+def _verify_approvals(
+    certificate: Certificate, agents: Sequence[Agent], members: Sequence[Member], at: datetime
 ) -> tuple[list[Statement], list[str]]:
-    """The approvals that count, and why others of them no longer do. One false envelope spoils it all."""
-    opened: dict[str, Statement] = {}
+    """Return the valid approvals and the reason each other approval has lapsed.
+
+    A single invalid envelope invalidates the certificate.
+    """
+    statements: dict[str, Statement] = {}
     lapsed: dict[str, str] = {}
     for number, envelope in enumerate(certificate.envelopes):
         try:
             signed, vote = signed_vote(envelope, agents)
             _check_vote(certificate, signed.statement, vote)
-            why = _lapse(certificate, signed, present, at)
+            lapse_reason = _explain_lapse(certificate, signed, members, at)
         except (InvalidStatement, InvalidCertificate) as error:
             reason = error.reason if isinstance(error, InvalidCertificate) else CertificateReason.BAD_ENVELOPE
             raise InvalidCertificate(reason, f"envelope {number}: {error}") from None
-        if signed.statement.agent in opened:
+        if signed.statement.agent in statements:
             raise InvalidCertificate(
-                CertificateReason.DUPLICATE_VOTE, f"envelope {number}: {signed.statement.agent} is there twice"
+                CertificateReason.DUPLICATE_VOTE, f"envelope {number}: {signed.statement.agent} voted twice"
             )
-        opened[signed.statement.agent] = signed.statement
-        if why:
-            lapsed[signed.statement.agent] = why
-    if not opened or certificate.expires_at != min(s.expires_at for s in opened.values()):
+        statements[signed.statement.agent] = signed.statement
+        if lapse_reason:
+            lapsed[signed.statement.agent] = lapse_reason
+    if not statements or certificate.expires_at != min(s.expires_at for s in statements.values()):
         raise InvalidCertificate(
-            CertificateReason.WRONG_EXPIRY, "it does not expire together with the first of its votes"
+            CertificateReason.WRONG_EXPIRY, "the certificate's expiry differs from that of its earliest vote"
         )
-    return [s for agent, s in opened.items() if agent not in lapsed], list(lapsed.values())
+    return [s for agent, s in statements.items() if agent not in lapsed], list(lapsed.values())
 
 
 def _check_vote(certificate: Certificate, statement: Statement, vote: Vote) -> None:
@@ -211,8 +217,8 @@ def _check_vote(certificate: Certificate, statement: Statement, vote: Vote) -> N
         raise InvalidCertificate(CertificateReason.NOT_AN_APPROVAL, f"{statement.agent} votes {vote.decision}")
 
 
-def _lapse(certificate: Certificate, signed: Signed, present: Sequence[Member], at: datetime) -> str:
-    """Why an approval that was good once does not count now; empty when it does. Raises InvalidStatement."""
+def _explain_lapse(certificate: Certificate, signed: Signed, present: Sequence[Member], at: datetime) -> str:
+    """Return why a previously valid approval has lapsed, or an empty string. Raises InvalidStatement."""
     name = signed.statement.agent
     try:
         check_times(signed, at)
@@ -223,7 +229,7 @@ def _lapse(certificate: Certificate, signed: Signed, present: Sequence[Member], 
     if any(m.agent == name and m.quarantined for m in (*present, *certificate.members)):
         return f"{name} is quarantined"
     if not any(m.agent == name and signed.key.key_id in m.key_ids for m in certificate.members):
-        return f"{name} signed with a key that was not a member's when the round was opened"
+        return f"{name} signed with a key that was not registered when the round was opened"
     return ""
 
 
@@ -231,11 +237,11 @@ def _check_quorum(approvals: int, quorum: int, roles: Set[str], required_roles: 
     detail = f" ({lapsed})" if lapsed else ""
     if approvals < max(quorum, 1):
         raise InvalidCertificate(
-            CertificateReason.QUORUM_NOT_REACHED, f"{approvals} approvals count, {quorum} are needed{detail}"
+            CertificateReason.QUORUM_NOT_REACHED, f"{approvals} approvals are valid, but {quorum} are needed{detail}"
         )
     lacking = [role for role in required_roles if role not in roles]
     if lacking:
         raise InvalidCertificate(
             CertificateReason.REQUIRED_ROLE_MISSING,
-            f"the policy requires {', '.join(lacking)} to approve, which did not{detail}",
+            f"missing approval from {', '.join(lacking)}, which the policy requires{detail}",
         )

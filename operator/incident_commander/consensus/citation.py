@@ -1,4 +1,4 @@
-"""Whether a cited value stands in an object: the only evidence that anybody can check again exactly."""
+"""Checks of cited values against live objects, the only evidence that can be re-verified exactly."""
 
 from __future__ import annotations
 
@@ -18,54 +18,53 @@ _ABSENT = frozenset(
 """How an absent field may be cited. The API leaves out fields with the zero value of their type."""
 
 SHORTENED = 64
-"""Characters of a value that a vote cites: its envelope stands in an Incident three times."""
+"""Maximum length of a value cited in a vote. An Incident stores each vote's envelope three times."""
 
 
-class _NotThere:
+class _MissingField:
     """The field does not exist."""
 
 
 def contradiction(citation: Citation, objects: Mapping[str, Object]) -> str | None:
-    """What is wrong with a citation, or None when it is right, or when nothing can be proven.
+    """Return how the live object contradicts a citation, or None if there is no proof that it does.
 
-    ``objects`` by reference (``Kind/namespace/name``), as they are now. Only a citation of an object that
-    still has the cited resourceVersion proves anything. In doubt an honest agent is believed: paths other than
-    plain ``a.b[0].c``, values that are lists or maps, redacted values, and prose around the right value
-    all prove nothing.
+    ``objects`` maps ``Kind/namespace/name`` to the current object, which must still have the cited resourceVersion. The
+    agent gets the benefit of the doubt for paths other than plain ``a.b[0].c``, lists, maps, redacted values, and prose
+    around the correct value.
     """
     if citation.kind is not CitationKind.OBJECT or not citation.resource_version:
         return None
-    found = objects.get(citation.ref)
-    if found is None or not _PLAIN_PATH.fullmatch(citation.path):
+    obj = objects.get(citation.ref)
+    if obj is None or not _PLAIN_PATH.fullmatch(citation.path):
         return None
-    if found.get("metadata", {}).get("resourceVersion") != citation.resource_version:
+    if obj.get("metadata", {}).get("resourceVersion") != citation.resource_version:
         return None
-    actual = _value_at(found, citation.path)
-    if _agrees(citation.value.strip(), actual):
+    actual = _get_value(obj, citation.path)
+    if _matches_value(citation.value.strip(), actual):
         return None
-    stands = "does not exist" if isinstance(actual, _NotThere) else f"is {str(actual)[:200]!r}"
+    actual_text = "does not exist" if isinstance(actual, _MissingField) else f"is {str(actual)[:200]!r}"
     return (
-        f"{citation.ref} at resourceVersion {citation.resource_version}: {citation.path} {stands}, "
+        f"{citation.ref} at resourceVersion {citation.resource_version}: {citation.path} {actual_text}, "
         f"not {citation.value[:200]!r}"
     )
 
 
 def refutable(evidence: Sequence[Citation]) -> list[Citation]:
-    """What a vote cites of it: the first fact that the API server could refute, with the beginning of a long value.
+    """Select the citation for a vote: the first that the API server could refute, with its value truncated.
 
-    All of the evidence stands once, in the statement that it belongs to.
+    The full evidence is stored once, in the statement that it belongs to.
     """
-    exact = (one for one in evidence if one.kind is CitationKind.OBJECT and one.resource_version)
-    return [one.model_copy(update={"value": _beginning(one.value)}) for one in exact][:1]
+    exact = (citation for citation in evidence if citation.kind is CitationKind.OBJECT and citation.resource_version)
+    return [citation.model_copy(update={"value": _truncate_value(citation.value)}) for citation in exact][:1]
 
 
-def _beginning(value: str) -> str:
-    """Enough of it to be found again; dots alone would be taken for what was left out."""
+def _truncate_value(value: str) -> str:
+    """Truncate a cited value, unless only dots would remain, which would be read as an ellipsis."""
     short = value[:SHORTENED]
     return short if short.strip(" .…") else value
 
 
-def _value_at(obj: Object, path: str) -> Any:
+def _get_value(obj: Object, path: str) -> Any:
     value: Any = obj
     for step in _STEP.findall(path):
         if isinstance(value, Mapping) and step in value:
@@ -73,15 +72,15 @@ def _value_at(obj: Object, path: str) -> Any:
         elif isinstance(value, list) and step.isdigit() and int(step) < len(value):
             value = value[int(step)]
         else:
-            return _NotThere()
+            return _MissingField()
     return value
 
 
-def _agrees(claimed: str, actual: Any) -> bool:
+def _matches_value(claimed: str, actual: Any) -> bool:
     lower = claimed.lower()
     if "redacted" in lower or isinstance(actual, (Mapping, list, float)):
         return True
-    if actual is None or isinstance(actual, _NotThere):
+    if actual is None or isinstance(actual, _MissingField):
         return lower in _ABSENT
     if isinstance(actual, bool):
         return lower not in ("true", "false") or (lower == "true") is actual

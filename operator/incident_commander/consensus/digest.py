@@ -1,4 +1,4 @@
-"""The digest of a plan: what votes, approvals and certificates are bound to."""
+"""The plan digest, to which votes, approvals and certificates are bound."""
 
 from __future__ import annotations
 
@@ -7,10 +7,10 @@ from incident_commander.consensus.canonical import digest
 
 
 def plan_digest(plan: Plan) -> str:
-    """``sha256:...`` over the canonical JSON of everything in the plan but ``digest`` and ``summary``.
+    """Return the SHA-256 digest of the plan's canonical JSON, excluding ``digest`` and ``summary``.
 
-    The summary is prose for people (a language model may word it); nothing that is done depends on it.
-    Raises ``ValueError`` for a plan that has no canonical form (a lone surrogate in a text).
+    The summary is display text, possibly model-written, and never affects execution. Raises ``ValueError`` if the plan
+    has no canonical form (a lone surrogate in a string).
     """
     value = plan.to_json()
     value.pop("digest", None)
@@ -19,5 +19,5 @@ def plan_digest(plan: Plan) -> str:
 
 
 def with_digest(plan: Plan) -> Plan:
-    """The same plan with its own digest filled in."""
+    """Return a copy of the plan with its digest set."""
     return plan.model_copy(update={"digest": plan_digest(plan)})

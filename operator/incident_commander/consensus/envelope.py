@@ -1,8 +1,7 @@
-"""Signed statements: DSSE envelopes, written in one way only and opened strictly.
+"""Signed statements as DSSE envelopes, with a single encoding and strict parsing.
 
-DSSE (https://github.com/secure-systems-lab/dsse) leaves room that a vote must not have: several
-signatures, two base64 alphabets, white space, unknown members. Here an envelope has exactly one text
-for one signature over one payload, so that no byte of it can be changed without being noticed.
+DSSE (https://github.com/secure-systems-lab/dsse) permits multiple signatures, two base64 alphabets, whitespace and
+unknown members. These are all rejected here, so a change to any byte of an envelope is detected.
 """
 
 from __future__ import annotations
@@ -28,21 +27,22 @@ from incident_commander.consensus.keys import SigningKey, key_id_of, verify
 from incident_commander.errors import InvalidStatement
 
 MAX_ENVELOPE = 65_536
-"""Characters; the bound of ``EnvelopeText`` in the CRD. Checked before anything is parsed."""
+"""Maximum length in characters, matching ``EnvelopeText`` in the CRD. Checked before parsing."""
 CLOCK_SKEW = timedelta(seconds=30)
 """How far in the future a statement may have been issued."""
 MAX_VALIDITY = timedelta(seconds=86_400 + 600)
-"""The longest approval a policy can ask for, and ten minutes to act on it."""
+"""The maximum approval timeout of a policy, plus ten minutes for execution."""
 _PAYLOAD_TYPE = STATEMENT_PAYLOAD_TYPE.encode()
-_remembered = lru_cache(maxsize=512)
-"""For what depends on the bytes alone: every process opens the same envelopes at each turn.
+_cached = lru_cache(maxsize=512)
+"""Cache for pure functions of an envelope: every reconcile opens the same envelopes again.
 
-An Incident has a dozen of some kB each, and many are decided at once."""
+An Incident has about a dozen envelopes of a few kB each, and many Incidents can be open concurrently.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Signed:
-    """A statement whose signature holds, with who signed it. Says nothing about time yet."""
+    """A statement with a verified signature, and its signer. The validity period has not been checked."""
 
     statement: Statement
     agent: Agent
@@ -57,13 +57,13 @@ class _Parts:
 
 
 def sign(statement: Statement, key: SigningKey) -> str:
-    """The envelope as canonical JSON text.
+    """Sign a statement and return the envelope as canonical JSON.
 
-    Raises InvalidStatement (``EnvelopeTooLarge``) when it would not fit into an Incident: say less.
+    Raises InvalidStatement (``EnvelopeTooLarge``) if the envelope does not fit into an Incident.
     """
-    given = statement.model_dump(mode="json", by_alias=True, exclude_none=True, exclude_defaults=True)
-    payload = canonical_json(_without_empty(statement.to_json(), given))
-    text = canonical_text(_written(_Parts(payload, key.key_id, key.sign(_signed_bytes(payload)))))
+    non_defaults = statement.model_dump(mode="json", by_alias=True, exclude_none=True, exclude_defaults=True)
+    payload = canonical_json(_drop_empty_defaults(statement.to_json(), non_defaults))
+    text = canonical_text(_build_envelope(_Parts(payload, key.key_id, key.sign(_encode_for_signing(payload)))))
     if len(text) > MAX_ENVELOPE:
         raise InvalidStatement(
             StatementReason.TOO_LARGE,
@@ -73,13 +73,13 @@ def sign(statement: Statement, key: SigningKey) -> str:
     return text
 
 
-def _signed_bytes(payload: bytes) -> bytes:
-    """What DSSE signs, its "pre-authentication encoding"."""
+def _encode_for_signing(payload: bytes) -> bytes:
+    """Return the DSSE pre-authentication encoding of a payload, which is the input to the signature."""
     return b"DSSEv1 %d %b %d %b" % (len(_PAYLOAD_TYPE), _PAYLOAD_TYPE, len(payload), payload)
 
 
-def _written(parts: _Parts) -> dict[str, Any]:
-    """The envelope, with standard base64."""
+def _build_envelope(parts: _Parts) -> dict[str, Any]:
+    """Build the envelope's JSON object, using standard base64."""
     return {
         "payload": base64.standard_b64encode(parts.payload).decode(),
         "payloadType": STATEMENT_PAYLOAD_TYPE,
@@ -87,23 +87,27 @@ def _written(parts: _Parts) -> dict[str, Any]:
     }
 
 
-def _without_empty(value: Any, given: Any) -> Any:
-    """Without fields that are empty by default: each byte of a vote stands four times in an Incident.
+def _drop_empty_defaults(value: Any, non_defaults: Any) -> Any:
+    """Drop fields that are empty by default, because an Incident stores each byte of a vote four times.
 
-    ``given``: the same value without any defaults. One that says something is written out, so that it holds whatever
-    the default of who reads it.
+    ``non_defaults`` is the same value without any defaults. Non-empty defaults are retained, so that the statement does
+    not depend on the reader's defaults.
     """
-    if isinstance(value, dict) and isinstance(given, dict):
-        return {key: _without_empty(part, given.get(key)) for key, part in value.items() if part or key in given}
-    if isinstance(value, list) and isinstance(given, list):
-        return [_without_empty(*parts) for parts in zip(value, given, strict=True)]
+    if isinstance(value, dict) and isinstance(non_defaults, dict):
+        return {
+            key: _drop_empty_defaults(part, non_defaults.get(key))
+            for key, part in value.items()
+            if part or key in non_defaults
+        }
+    if isinstance(value, list) and isinstance(non_defaults, list):
+        return [_drop_empty_defaults(*parts) for parts in zip(value, non_defaults, strict=True)]
     return value
 
 
 def open_envelope(text: str, agents: Sequence[Agent], *, now: datetime) -> Statement:
-    """The statement, when a known agent signed it with a key that counts, and it counts at ``now``.
+    """Return the statement if a known agent signed it and both key and statement are valid at ``now``.
 
-    Does not look at which Incident it is about, nor at quarantine. Raises InvalidStatement.
+    The Incident and quarantine are not checked. Raises InvalidStatement.
     """
     signed = open_signed(text, agents)
     check_times(signed, now)
@@ -111,84 +115,87 @@ def open_envelope(text: str, agents: Sequence[Agent], *, now: datetime) -> State
 
 
 def open_signed(text: str, agents: Sequence[Agent], *, limit: int = MAX_ENVELOPE) -> Signed:
-    """Everything that ``open_envelope`` checks but the times: for proofs, which do not grow stale."""
-    parts = _parts(text, limit)
-    agent, key = _owner(parts.key_id, agents)
+    """Verify an envelope without checking validity periods, as needed for proofs, which do not expire."""
+    parts = _parse_envelope(text, limit)
+    agent, key = _find_key_owner(parts.key_id, agents)
     try:
         _verify(parts, key)
     except (InvalidSignature, ValueError):
         raise InvalidStatement(
             StatementReason.BAD_SIGNATURE,
-            f"the signature under key {parts.key_id[:12]} of agent {agent.metadata.name} does not fit the payload",
+            f"the signature under key {parts.key_id[:12]} of agent {agent.metadata.name} does not match the payload",
         ) from None
     statement = _statement(parts.payload)
     if statement.agent != agent.metadata.name:
         raise InvalidStatement(
             StatementReason.WRONG_AGENT,
-            f"signed with a key of agent {agent.metadata.name}, but it speaks as {statement.agent!r}",
+            f"signed with a key of agent {agent.metadata.name}, but the statement names {statement.agent!r}",
         )
     if statement.role != agent.spec.role:
         raise InvalidStatement(
             StatementReason.WRONG_ROLE,
-            f"agent {statement.agent} has the role {agent.spec.role}, but it speaks as {statement.role!r}",
+            f"agent {statement.agent} has the role {agent.spec.role}, but the statement claims {statement.role!r}",
         )
     return Signed(statement, agent, key)
 
 
 def check_times(signed: Signed, now: datetime) -> None:
-    """Raise InvalidStatement unless statement and key count at ``now``."""
+    """Raise InvalidStatement unless the statement and its key are valid at ``now``."""
     statement = signed.statement
-    who = f"agent {statement.agent}"
+    signer = f"agent {statement.agent}"
     for at in (statement.issued_at, now):
         if not key_counts(signed.key, at):
             raise InvalidStatement(
                 StatementReason.KEY_NOT_VALID,
-                f"key {signed.key.key_id[:12]} of {who} counts from {signed.key.not_before} until "
+                f"key {signed.key.key_id[:12]} of {signer} is valid from {signed.key.not_before} until "
                 f"{signed.key.not_after}, not at {at}",
             )
     if statement.issued_at > now + CLOCK_SKEW:
         raise InvalidStatement(
             StatementReason.FROM_THE_FUTURE,
-            f"{who} says {statement.issued_at}, it is {now}: its clock is more than {CLOCK_SKEW.seconds} s ahead",
+            f"the clock of {signer} is more than {CLOCK_SKEW.seconds} s ahead: statement issued at "
+            f"{statement.issued_at}, checked at {now}",
         )
     if not timedelta(0) < statement.expires_at - statement.issued_at <= MAX_VALIDITY:
         raise InvalidStatement(
             StatementReason.VALID_TOO_LONG,
-            f"{who} says that it counts from {statement.issued_at} until {statement.expires_at}; "
-            f"at most {MAX_VALIDITY.total_seconds():.0f} s are allowed, and more than none",
+            f"the statement of {signer} is valid from {statement.issued_at} until {statement.expires_at}; the period "
+            f"must be positive and at most {MAX_VALIDITY.total_seconds():.0f} s",
         )
     if now >= statement.expires_at:
         raise InvalidStatement(
-            StatementReason.EXPIRED, f"the {statement.body.type} of {who} expired at {statement.expires_at}"
+            StatementReason.EXPIRED, f"the {statement.body.type} of {signer} expired at {statement.expires_at}"
         )
 
 
 def key_counts(key: PublicKey, at: datetime) -> bool:
-    """Whether signatures of that key count at that time (``not_after`` is the first moment when not)."""
+    """Return True if the key is valid at the given time. ``not_after`` is exclusive."""
     return key.not_before <= at < key.not_after
 
 
 def read_unverified(text: str) -> Statement:
-    """What an envelope says, whoever wrote it. Only for text that was verified before, or to show it to people.
+    """Parse an envelope without verifying its signature. Use only for display or for already verified text.
 
-    Raises InvalidStatement when it is no envelope.
+    Raises InvalidStatement if the envelope is malformed.
     """
-    return _statement(_parts(text, MAX_ENVELOPE).payload)
+    return _statement(_parse_envelope(text, MAX_ENVELOPE).payload)
 
 
-@_remembered
+@_cached
 def _verify(parts: _Parts, key: PublicKey) -> None:
-    """Raises InvalidSignature or ValueError; only what holds is remembered."""
-    verify(key, parts.signature, _signed_bytes(parts.payload))
+    """Verify the signature, or raise InvalidSignature or ValueError. Only successes are cached."""
+    verify(key, parts.signature, _encode_for_signing(parts.payload))
 
 
-@_remembered
-def _parts(text: str, limit: int) -> _Parts:
+@_cached
+def _parse_envelope(text: str, limit: int) -> _Parts:
     if len(text) > limit:
-        raise InvalidStatement(StatementReason.TOO_LARGE, f"{len(text)} characters, more than {limit}")
-    document = _parse(text, StatementReason.MALFORMED_ENVELOPE)
+        raise InvalidStatement(
+            StatementReason.TOO_LARGE, f"the envelope has {len(text)} characters; the limit is {limit}"
+        )
+    document = _parse_json(text, StatementReason.MALFORMED_ENVELOPE)
     if not isinstance(document, dict) or set(document) != {"payload", "payloadType", "signatures"}:
-        raise _malformed("a DSSE envelope has exactly the members payload, payloadType and signatures")
+        raise _malformed_error("a DSSE envelope must have exactly the members payload, payloadType and signatures")
     if document["payloadType"] != STATEMENT_PAYLOAD_TYPE:
         raise InvalidStatement(
             StatementReason.WRONG_PAYLOAD_TYPE,
@@ -196,23 +203,25 @@ def _parts(text: str, limit: int) -> _Parts:
         )
     signatures = document["signatures"]
     if not isinstance(signatures, list) or len(signatures) != 1:
-        raise InvalidStatement(StatementReason.SIGNATURE_COUNT, "an envelope carries exactly one signature")
+        raise InvalidStatement(StatementReason.SIGNATURE_COUNT, "an envelope must have exactly one signature")
     signature = signatures[0]
     if not isinstance(signature, dict) or set(signature) != {"keyid", "sig"}:
-        raise _malformed("a signature has exactly the members keyid and sig")
+        raise _malformed_error("a signature must have exactly the members keyid and sig")
     if not isinstance(signature["keyid"], str):
-        raise _malformed("keyid is not a string")
-    parts = _Parts(_base64(document["payload"], "payload"), signature["keyid"], _base64(signature["sig"], "sig"))
+        raise _malformed_error("keyid is not a string")
+    parts = _Parts(
+        _decode_base64(document["payload"], "payload"), signature["keyid"], _decode_base64(signature["sig"], "sig")
+    )
     try:
-        same = canonical_text(_written(parts)) == text
+        is_canonical = canonical_text(_build_envelope(parts)) == text
     except ValueError:
-        same = False
-    if not same:
-        raise _malformed("the envelope is not written as canonical JSON with standard base64")
+        is_canonical = False
+    if not is_canonical:
+        raise _malformed_error("the envelope is not written as canonical JSON with standard base64")
     return parts
 
 
-def _owner(key_id: str, agents: Sequence[Agent]) -> tuple[Agent, PublicKey]:
+def _find_key_owner(key_id: str, agents: Sequence[Agent]) -> tuple[Agent, PublicKey]:
     owners = [(agent, key) for agent in agents for key in agent.spec.public_keys if key.key_id == key_id]
     if not owners:
         raise InvalidStatement(StatementReason.UNKNOWN_KEY, f"no Agent lists a key with the id {key_id[:12]!r}")
@@ -223,7 +232,7 @@ def _owner(key_id: str, agents: Sequence[Agent]) -> tuple[Agent, PublicKey]:
         names = sorted({other.metadata.name for other, _ in owners})
         raise InvalidStatement(
             StatementReason.AMBIGUOUS_KEY,
-            f"key {key_id[:12]} stands in more than one Agent ({', '.join(names)}): give each agent a key of its own",
+            f"key {key_id[:12]} is listed in more than one Agent ({', '.join(names)}): give each agent its own key",
         )
     if key_id_of(key.public_key) != key_id:
         raise InvalidStatement(
@@ -233,13 +242,13 @@ def _owner(key_id: str, agents: Sequence[Agent]) -> tuple[Agent, PublicKey]:
     return agent, key
 
 
-@_remembered
+@_cached
 def _statement(payload: bytes) -> Statement:
     try:
         text = payload.decode("utf-8")
     except UnicodeDecodeError:
         raise InvalidStatement(StatementReason.NOT_CANONICAL, "the payload is not UTF-8") from None
-    value = _parse(text, StatementReason.NOT_CANONICAL)
+    value = _parse_json(text, StatementReason.NOT_CANONICAL)
     try:
         canonical = canonical_json(value) == payload
     except (ValueError, RecursionError):
@@ -256,7 +265,7 @@ def _statement(payload: bytes) -> Statement:
         ) from None
 
 
-def _parse(text: str, reason: StatementReason) -> Any:
+def _parse_json(text: str, reason: StatementReason) -> Any:
     # RecursionError: 60,000 opening brackets fit into the bound, and must not stop the process.
     try:
         return json.loads(text)
@@ -264,14 +273,14 @@ def _parse(text: str, reason: StatementReason) -> Any:
         raise InvalidStatement(reason, f"not JSON: {type(error).__name__}") from None
 
 
-def _base64(value: object, member: str) -> bytes:
+def _decode_base64(value: object, member: str) -> bytes:
     if not isinstance(value, str):
-        raise _malformed(f"{member} is not a string")
+        raise _malformed_error(f"{member} is not a string")
     try:
         return base64.b64decode(value, validate=True)
     except (binascii.Error, ValueError):
-        raise _malformed(f"{member} is not standard base64") from None
+        raise _malformed_error(f"{member} is not standard base64") from None
 
 
-def _malformed(message: str) -> InvalidStatement:
+def _malformed_error(message: str) -> InvalidStatement:
     return InvalidStatement(StatementReason.MALFORMED_ENVELOPE, message)

@@ -1,4 +1,4 @@
-"""An agent's signing key (Ed25519), and the public half as it stands in ``Agent.spec``."""
+"""An agent's Ed25519 signing key, and its public key as stored in ``Agent.spec``."""
 
 from __future__ import annotations
 
@@ -20,20 +20,20 @@ from incident_commander.errors import ConfigurationError
 
 
 def key_id_of(public_key: str) -> str:
-    """Hex SHA-256 of the raw 32 bytes behind 64 hex digits.
+    """Return the key id: the hex SHA-256 of the raw bytes of a hex-encoded public key.
 
-    Derived from the key and never chosen: a key id cannot be pointed at another key.
+    The id is derived from the key, so it cannot be made to refer to another key.
     """
     return hashlib.sha256(bytes.fromhex(public_key)).hexdigest()
 
 
 def verify(key: PublicKey, signature: bytes, data: bytes) -> None:
-    """Raises cryptography's ``InvalidSignature``, and ``ValueError`` for what is no key."""
+    """Verify a signature. Raises ``InvalidSignature``, or ``ValueError`` for a malformed key."""
     Ed25519PublicKey.from_public_bytes(bytes.fromhex(key.public_key)).verify(signature, data)
 
 
 class SigningKey:
-    """A private key. Its representation never shows the secret half."""
+    """A private key. Its ``repr`` never includes the key material."""
 
     def __init__(self, private_key: Ed25519PrivateKey) -> None:
         self._private_key = private_key
@@ -42,12 +42,12 @@ class SigningKey:
 
     @classmethod
     def generate(cls) -> Self:
-        """A new random key."""
+        """Generate a random key."""
         return cls(Ed25519PrivateKey.generate())
 
     @classmethod
     def from_seed(cls, seed: bytes) -> Self:
-        """The same key for the same 32 bytes: for rehearsals, which must repeat exactly."""
+        """Derive a key from a 32-byte seed, for reproducible rehearsals."""
         return cls(Ed25519PrivateKey.from_private_bytes(seed))
 
     @classmethod
@@ -66,15 +66,15 @@ class SigningKey:
         return cls(key)
 
     def to_pem(self) -> bytes:
-        """Unencrypted PKCS#8 PEM: belongs in a Secret that only this agent's Pod mounts."""
+        """Return the key as unencrypted PKCS#8 PEM. Store it in a Secret that only this agent's pod mounts."""
         return self._private_key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
     def sign(self, data: bytes) -> bytes:
-        """The signature: 64 bytes, the same each time."""
+        """Return the deterministic 64-byte signature of ``data``."""
         return self._private_key.sign(data)
 
     def public_key(self, not_before: datetime, not_after: datetime) -> PublicKey:
-        """The public half for ``Agent.spec.publicKeys``; signatures count from ``not_before`` until ``not_after``."""
+        """Return the entry for ``Agent.spec.publicKeys``, valid from ``not_before`` until ``not_after``."""
         return PublicKey(key_id=self.key_id, public_key=self._public_key, not_before=not_before, not_after=not_after)
 
     def __repr__(self) -> str:

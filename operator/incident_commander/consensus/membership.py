@@ -1,4 +1,4 @@
-"""Who may vote in a round, how many faulty ones are tolerated, and how many must agree.
+"""Round membership, fault tolerance and quorum size.
 
 With n members, f = floor((n-1)/3) of them may be Byzantine. A decision needs q = ceil((n+f+1)/2) equal
 votes: two sets of q members then share at least 2q-n >= f+1 of them, so at least one honest agent, and
@@ -20,9 +20,9 @@ MIN_MEMBERS = 4
 
 
 def members_of(agents: Sequence[Agent], now: datetime) -> list[Member]:
-    """The agents with a key that counts at ``now``, sorted by name. Fixed for a round once it is opened.
+    """Return the agents with a valid key at ``now``, sorted by name. Membership is fixed when a round opens.
 
-    Quarantined agents stay members: quarantine takes a vote away and never lowers n or the quorum.
+    Quarantined agents remain members: quarantine discards their votes but never lowers the quorum.
     """
     members = []
     for agent in sorted(agents, key=lambda a: a.metadata.name):
@@ -40,21 +40,20 @@ def members_of(agents: Sequence[Agent], now: datetime) -> list[Member]:
 
 
 def is_quarantined(agent: Agent, at: datetime) -> bool:
-    """Whether its votes count for nothing at that time."""
+    """Return True if the agent is quarantined at the given time."""
     quarantine = agent.status.quarantine
     return quarantine is not None and quarantine.since <= at + CLOCK_SKEW
 
 
 def tolerated_faults(n: int) -> int:
-    """f: how many of n members may behave in any way at all."""
+    """Return the number of Byzantine members that a group of ``n`` tolerates."""
     return (n - 1) // 3
 
 
 def quorum(n: int, minimum: int | None = None) -> int:
-    """How many equal votes decide. ``minimum`` (of a policy) may only raise it.
+    """Return the number of matching votes needed for a decision. A policy's ``minimum`` can only raise it.
 
-    A minimum above n can never be met: nothing is ever certified, which is what was asked for.
-    Raises TooFewAgents below four members.
+    A minimum above ``n`` is honoured, so nothing can be certified. Raises TooFewAgents below four members.
     """
     if n < MIN_MEMBERS:
         raise TooFewAgents(n, MIN_MEMBERS)

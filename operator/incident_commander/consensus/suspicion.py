@@ -1,14 +1,12 @@
-"""What proves that an agent is Byzantine, and what only looks bad.
+"""Detection of Byzantine agents, distinguishing proof from suspicion.
 
-Quarantine takes the vote of an agent away until a person gives it back, so it needs a proof: something that
-only the holder of the agent's private key can have made. Equivocation, contradicted evidence and a proposal
-outside of the catalogue are proven by envelopes that verify under the agent's key.
+Quarantine discards an agent's votes until an administrator lifts it, so it requires proof that only the holder of the
+agent's private key could have produced. Equivocation, contradicted evidence and proposals outside the catalogue are
+proven by envelopes signed with that key.
 
-A *bad signature proves nothing about the agent it names*: whoever may write an annotation of the Incident
-can put garbage there. With the admission policies installed only the agent's ServiceAccount may; without
-them, or from the hands of an administrator, anybody could silence an honest agent by forging in its name,
-one after the other until no quorum is left. So a bad signature raises ``suspicion`` and an Event,
-the envelope does not count, and no vote is taken away by it.
+A bad signature proves nothing about the agent it names. An administrator, or any client if the admission policies are
+not installed, can write that annotation and could silence honest agents until no quorum is left. A bad signature
+therefore only raises ``suspicion`` and emits an Event, and the envelope is ignored.
 """
 
 from __future__ import annotations
@@ -26,7 +24,7 @@ from incident_commander.consensus.envelope import Signed, key_counts, open_signe
 from incident_commander.errors import InvalidStatement
 from incident_commander.ports import Object
 
-_SUSPECT = frozenset(
+_SUSPICIOUS_REASONS = frozenset(
     {
         StatementReason.TOO_LARGE,
         StatementReason.MALFORMED_ENVELOPE,
@@ -44,7 +42,7 @@ _SUSPECT = frozenset(
 
 @dataclass(frozen=True, slots=True)
 class Suspicion:
-    """Something in an agent's annotation that an honest agent would not have written, by whomever."""
+    """Annotation content that an honest agent would not have written. Its author is unknown."""
 
     agent: str
     offence: Offence
@@ -52,8 +50,8 @@ class Suspicion:
 
 
 def suspect(agent: str, error: InvalidStatement) -> Suspicion | None:
-    """Whether a refused text in the annotations of ``agent`` is suspicious, or merely late or of another round."""
-    if error.reason not in _SUSPECT:
+    """Return a Suspicion for a rejected envelope, or None if it is merely late or from another round."""
+    if error.reason not in _SUSPICIOUS_REASONS:
         return None
     return Suspicion(
         agent, Offence.BAD_SIGNATURE, f"the annotation of agent {agent} does not verify ({error.reason}): {error}"
@@ -61,12 +59,12 @@ def suspect(agent: str, error: InvalidStatement) -> Suspicion | None:
 
 
 def equivocation(envelope_a: str, envelope_b: str, agents: Sequence[Agent], now: datetime) -> Quarantine | None:
-    """Two votes of one agent in one round that differ in decision or plan. None when they prove nothing.
+    """Return a Quarantine if one agent signed two conflicting votes in the same round, otherwise None.
 
-    Expiry does not matter to a proof, but the keys must count both when the votes were issued and now: a key that
-    leaked after it was retired cannot be used to frame its former owner.
+    Expired votes are still proof, but the keys must be valid both at issue time and now, so that a key leaked after
+    retirement cannot be used to frame its former owner.
     """
-    first, second = _vote(envelope_a, agents, now), _vote(envelope_b, agents, now)
+    first, second = _open_vote(envelope_a, agents, now), _open_vote(envelope_b, agents, now)
     if first is None or second is None:
         return None
     (signed_a, vote_a), (signed_b, vote_b) = first, second
@@ -88,22 +86,22 @@ def equivocation(envelope_a: str, envelope_b: str, agents: Sequence[Agent], now:
 def contradicted(
     envelope: str, objects: Mapping[str, Object], agents: Sequence[Agent], now: datetime
 ) -> Quarantine | None:
-    """A vote that cites what the API server refutes.
+    """Return a Quarantine if a vote cites a value that the API server contradicts, otherwise None.
 
-    ``objects`` by reference, as the API server has them now; citations of others prove nothing (see ``citation``).
+    ``objects`` maps references to live objects. Citations of other objects are ignored (see ``citation``).
     """
-    opened = _vote(envelope, agents, now)
+    opened = _open_vote(envelope, agents, now)
     if opened is None:
         return None
     signed, vote = opened
-    for cited in vote.evidence:
-        wrong = contradiction(cited, objects)
-        if wrong is not None:
+    for citation in vote.evidence:
+        mismatch = contradiction(citation, objects)
+        if mismatch is not None:
             return Quarantine(
                 offence=Offence.CONTRADICTED_EVIDENCE,
                 incident=signed.statement.incident,
                 since=now,
-                message=f"agent {signed.statement.agent} cites what is not so: {wrong}"[:1024],
+                message=f"agent {signed.statement.agent} cited false evidence: {mismatch}"[:1024],
                 proof=[envelope],
             )
     return None
@@ -112,10 +110,10 @@ def contradicted(
 def outside_catalogue(
     envelope: str, differences: Sequence[str], agents: Sequence[Agent], now: datetime
 ) -> Quarantine | None:
-    """A proposal with a step that the catalogue's action does not yield.
+    """Return a Quarantine if a proposal has a step that its catalogue action does not produce, otherwise None.
 
-    ``differences``: what the caller found by recomputing the steps *with the objects unchanged* (same UID, same
-    generation, same pre-image); when an object moved on meanwhile there is no proof, and the list must be empty.
+    The caller obtains ``differences`` by recomputing the steps from unchanged objects (same UID, generation and
+    pre-image). If an object has changed there is no proof, and the list must be empty.
     """
     if not differences:
         return None
@@ -123,24 +121,26 @@ def outside_catalogue(
         signed = open_signed(envelope, agents)
     except InvalidStatement:
         return None
-    if not isinstance(signed.statement.body, Proposal) or not _key_proves(signed, now):
+    if not isinstance(signed.statement.body, Proposal) or not _has_valid_key(signed, now):
         return None
     return Quarantine(
         offence=Offence.OUTSIDE_CATALOGUE,
         incident=signed.statement.incident,
         since=now,
-        message=f"agent {signed.statement.agent} proposes what no action yields: {'; '.join(differences)}"[:1024],
+        message=f"agent {signed.statement.agent} proposed a step outside the catalogue: {'; '.join(differences)}"[
+            :1024
+        ],
         proof=[envelope],
     )
 
 
-def _vote(envelope: str, agents: Sequence[Agent], now: datetime) -> tuple[Signed, Vote] | None:
+def _open_vote(envelope: str, agents: Sequence[Agent], now: datetime) -> tuple[Signed, Vote] | None:
     try:
         signed, vote = signed_vote(envelope, agents)
     except InvalidStatement:
         return None
-    return (signed, vote) if _key_proves(signed, now) else None
+    return (signed, vote) if _has_valid_key(signed, now) else None
 
 
-def _key_proves(signed: Signed, now: datetime) -> bool:
+def _has_valid_key(signed: Signed, now: datetime) -> bool:
     return key_counts(signed.key, signed.statement.issued_at) and key_counts(signed.key, now)

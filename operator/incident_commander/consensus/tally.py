@@ -1,4 +1,4 @@
-"""How a round stands, given the votes that were accepted."""
+"""Vote counting for a round."""
 
 from __future__ import annotations
 
@@ -24,34 +24,33 @@ class Tally:
 def tally(
     votes: Sequence[RecordedVote], members: Sequence[Member], quorum: int, required_roles: Sequence[Role] = ()
 ) -> Tally:
-    """Count once per member that is not quarantined; a member with two different votes counts for neither.
+    """Count one vote per non-quarantined member, discarding conflicting votes from the same member.
 
-    Certified: at least ``quorum`` approve, one of each required role among them. Rejected: that
-    can no longer come about, as after a quorum of rejections. A round that is past its deadline is the
-    caller's to expire.
+    The round is Certified once ``quorum`` members approve, including every required role, and Rejected once that is no
+    longer possible. The caller handles the round's deadline.
     """
-    decisions = _by_member(votes, members)
+    decisions = _collect_decisions(votes, members)
     approving = [m for m in members if decisions.get(m.agent) is Decision.APPROVE]
     rejections = sum(d is Decision.REJECT for d in decisions.values())
     abstentions = sum(d is Decision.ABSTAIN for d in decisions.values())
     missing = [m for m in members if m.agent not in decisions and not m.quarantined]
     approved_roles = {m.role for m in approving}
-    lacking = [role for role in required_roles if role not in approved_roles]
-    hopeless = [role for role in lacking if role not in {m.role for m in missing}]
-    counted = f"{len(approving)} of {len(members)} approve, {rejections} reject, {abstentions} abstain"
+    missing_roles = [role for role in required_roles if role not in approved_roles]
+    unobtainable_roles = [role for role in missing_roles if role not in {m.role for m in missing}]
+    counts = f"{len(approving)} of {len(members)} approve, {rejections} reject, {abstentions} abstain"
 
-    if len(approving) >= quorum and not lacking:
-        decision, message = RoundDecision.CERTIFIED, f"{counted}; quorum is {quorum}"
+    if len(approving) >= quorum and not missing_roles:
+        decision, message = RoundDecision.CERTIFIED, f"{counts}; quorum is {quorum}"
     elif len(approving) + len(missing) < quorum:
         decision = RoundDecision.REJECTED
-        message = f"{counted}; {len(missing)} may still vote, the quorum of {quorum} cannot be reached"
-    elif hopeless:
+        message = f"{counts}; {len(missing)} may still vote, the quorum of {quorum} cannot be reached"
+    elif unobtainable_roles:
         decision = RoundDecision.REJECTED
-        message = f"{counted}; the policy requires {', '.join(hopeless)} to approve, which did not"
+        message = f"{counts}; missing approval from {', '.join(unobtainable_roles)}, which the policy requires"
     else:
         decision = RoundDecision.OPEN
         waiting = ", ".join(m.agent for m in missing)
-        message = f"{counted}; quorum is {quorum}; waiting for {waiting}"
+        message = f"{counts}; quorum is {quorum}; waiting for {waiting}"
     return Tally(
         decision=decision,
         approvals=len(approving),
@@ -61,8 +60,8 @@ def tally(
     )
 
 
-def _by_member(votes: Sequence[RecordedVote], members: Sequence[Member]) -> dict[str, Decision | None]:
-    """The decision of each member that voted; None for one that contradicted itself."""
+def _collect_decisions(votes: Sequence[RecordedVote], members: Sequence[Member]) -> dict[str, Decision | None]:
+    """Return each voting member's decision, or None for a member with conflicting votes."""
     entitled = {m.agent for m in members if not m.quarantined}
     decisions: dict[str, Decision | None] = {}
     for vote in votes:

@@ -1,4 +1,4 @@
-"""Carries out a certified plan: verify again → guards → dry-run → intent → write → record, or undo.
+"""Execution of a certified plan: re-verify → guards → dry-run → intent → write → record, or undo.
 
-Only ``runtime`` and the simulated cluster start it. It sees the outside through ports.
+Only ``runtime`` and the simulated cluster start the executor. It reaches external systems through ports.
 """

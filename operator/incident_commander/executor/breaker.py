@@ -17,13 +17,13 @@ from incident_commander.guards.gather import BREAKER_CONFIG_MAP
 from incident_commander.guards.guard import Breaker, PastAttempt
 from incident_commander.ports import Cluster, PatchType
 
-_BAD = frozenset({StepOutcome.FAILED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
-_GOOD = frozenset({StepOutcome.APPLIED})
+_FAILURE_OUTCOMES = frozenset({StepOutcome.FAILED, StepOutcome.UNDONE, StepOutcome.UNDO_FAILED})
+_SUCCESS_OUTCOMES = frozenset({StepOutcome.APPLIED})
 
 
 @dataclass(frozen=True, slots=True)
 class BreakerRule:
-    """Trips when ``failures`` of the last ``of`` finished attempts within ``window`` came to no good."""
+    """The trip threshold: ``failures`` of the last ``of`` attempts within ``window`` failed or were undone."""
 
     failures: int = 3
     of: int = 5
@@ -32,14 +32,14 @@ class BreakerRule:
 
 @dataclass(frozen=True, slots=True)
 class Lately:
-    """The last attempts that count, and which of them came to no good: a person's undo says so, too."""
+    """The recent attempts, and the failures among them. An undo requested by a user is treated as a failure."""
 
     last: Sequence[PastAttempt]
     bad: Sequence[PastAttempt]
 
 
 def lately(history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime | None, rule: BreakerRule) -> Lately:
-    """Attempts before the last reset do not count."""
+    """Return the most recent finished attempts within the window and since the last reset."""
     since = now - rule.window
     if reset_at is not None:
         since = max(since, reset_at)
@@ -47,14 +47,14 @@ def lately(history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime 
         (p for p in history if p.attempt.finished_at is not None and p.attempt.finished_at > since),
         key=lambda p: p.attempt.finished_at or now,
     )
-    last = [p for p in finished if p.attempt.outcome in _BAD | _GOOD][-rule.of :]
-    return Lately(last, [p for p in last if p.attempt.outcome in _BAD])
+    last = [p for p in finished if p.attempt.outcome in _FAILURE_OUTCOMES | _SUCCESS_OUTCOMES][-rule.of :]
+    return Lately(last, [p for p in last if p.attempt.outcome in _FAILURE_OUTCOMES])
 
 
 def should_trip(
     history: Sequence[PastAttempt], *, now: datetime, reset_at: datetime | None, rule: BreakerRule
 ) -> str | None:
-    """Why the breaker must trip, or None."""
+    """Return the reason to trip the breaker, or None."""
     return _explain_trip(lately(history, now=now, reset_at=reset_at, rule=rule), rule)
 
 
@@ -72,8 +72,8 @@ def select_attempts(
 
     attempts = sorted(filter(is_after_reset, history), key=lambda past: past.attempt.finished_at or now)
     if scope is None:
-        failures = {_get_namespace(past): past for past in attempts if past.attempt.outcome in _BAD}
-        attempts = [*(past for past in attempts if past.attempt.outcome in _GOOD), *failures.values()]
+        failures = {_get_namespace(past): past for past in attempts if past.attempt.outcome in _FAILURE_OUTCOMES}
+        attempts = [*(past for past in attempts if past.attempt.outcome in _SUCCESS_OUTCOMES), *failures.values()]
     else:
         attempts = [past for past in attempts if _get_namespace(past) == scope]
     return lately(attempts, now=now, reset_at=state.reset_at, rule=rule)
@@ -84,7 +84,7 @@ def find_trips(
 ) -> dict[str | None, str]:
     """Return the reason for each closed breaker that must trip, by namespace. The cluster's key is None."""
     recent = [past for past in history if now - (past.attempt.finished_at or now) < rule.window]
-    failing = sorted({_get_namespace(past) for past in recent if past.attempt.outcome in _BAD})
+    failing = sorted({_get_namespace(past) for past in recent if past.attempt.outcome in _FAILURE_OUTCOMES})
     breakers: dict[str | None, Breaker] = {name: state.namespaces.get(name, Breaker()) for name in failing}
     breakers[None] = state
     return {
@@ -99,23 +99,23 @@ def _get_namespace(past: PastAttempt) -> str:
     return past.incident.partition("/")[0]
 
 
-def _explain_trip(found: Lately, rule: BreakerRule) -> str | None:
-    if len(found.bad) < rule.failures:
+def _explain_trip(recent: Lately, rule: BreakerRule) -> str | None:
+    if len(recent.bad) < rule.failures:
         return None
-    names = ", ".join(f"{p.incident} ({_what(p)})" for p in found.bad)
-    return f"{len(found.bad)} of the last {len(found.last)} {ATTEMPTS_FAILED}: {names}"[:1000]
+    names = ", ".join(f"{p.incident} ({_describe_outcome(p)})" for p in recent.bad)
+    return f"{len(recent.bad)} of the last {len(recent.last)} {ATTEMPTS_FAILED}: {names}"[:1000]
 
 
 def once_undone(history: Sequence[PastAttempt], undone: PastAttempt, now: datetime) -> list[PastAttempt]:
-    """The past as it will be when that attempt is taken back."""
+    """Return the history as it would be after undoing the given attempt."""
     others = [p for p in history if (p.incident_uid, p.attempt.id) != (undone.incident_uid, undone.attempt.id)]
     attempt = undone.attempt.model_copy(update={"outcome": StepOutcome.UNDONE, "finished_at": now})
     return [*others, replace(undone, attempt=attempt)]
 
 
-def _what(past: PastAttempt) -> str:
+def _describe_outcome(past: PastAttempt) -> str:
     undone = past.undone_by and past.attempt.outcome is StepOutcome.UNDONE
-    return f"taken back by {past.undone_by}" if undone else past.attempt.outcome.value
+    return f"undone by {past.undone_by}" if undone else past.attempt.outcome.value
 
 
 async def trip(cluster: Cluster, namespace: str, reason: str, now: datetime, scope: str | None = None) -> None:

@@ -1,4 +1,4 @@
-"""What the executor believes: nothing that it has not re-verified from its own reads. Pure."""
+"""Certificate verification against the executor's own reads. Pure."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from incident_commander.errors import Refusal
 def certified_plan(
     incident: Incident, agents: Sequence[Agent], policy: RemediationPolicy | None, now: datetime
 ) -> Plan:
-    """The plan that the certificate in status proves a quorum for.
+    """Return the Incident's plan after verifying its certificate.
 
-    Raises ``InvalidCertificate`` (a ``Refusal``) when it proves nothing.
+    Raises ``InvalidCertificate`` (a ``Refusal``) if the certificate is invalid.
     """
     plan, certificate = incident.status.plan, incident.status.consensus.certificate
     if plan is None or certificate is None:
-        raise Refusal("NoCertificate", "status carries no plan with a certificate")
+        raise Refusal("NoCertificate", "the Incident's status has no certified plan")
     verify_certificate(
         certificate,
         plan=plan,

@@ -1,4 +1,4 @@
-"""Everything that must hold immediately before a write: read side by side, judged without waiting for anything."""
+"""Checks made immediately before a write. Inputs are read concurrently, then evaluated without I/O."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from incident_commander.ports import ChangeHistory, Cluster, Object
 
 
 class HeldUp(Exception):
-    """A guard refuses now and may allow later, at ``until``."""
+    """A temporary guard denial, to be retried at ``until``."""
 
     def __init__(self, guards: list[GuardResult], until: datetime) -> None:
         first = next(g for g in guards if not g.allowed)
@@ -37,7 +37,7 @@ class HeldUp(Exception):
 
 
 class Denied(Refusal):
-    """A guard refuses; ``guards`` is what all of them said."""
+    """A permanent guard denial. ``guards`` holds the result of every guard."""
 
     def __init__(self, guards: list[GuardResult]) -> None:
         first = next(g for g in guards if not g.allowed)
@@ -47,7 +47,7 @@ class Denied(Refusal):
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """A step as the catalogue yields it now, and all that guards look at but for past attempts."""
+    """A step recomputed from live objects, with all guard inputs except the attempt history."""
 
     step: Step
     surroundings: Surroundings
@@ -56,7 +56,7 @@ class Reading:
 
 @dataclass(frozen=True, slots=True)
 class Cleared:
-    """A step that may be written to ``target`` as it was read. ``at``: when guards allowed it."""
+    """A step that the guards allowed at time ``at``, for this version of ``target``."""
 
     step: Step
     target: Object
@@ -66,22 +66,23 @@ class Cleared:
 
 
 async def prove(cluster: Cluster, incident: Incident, now: datetime) -> Plan:
-    """The certified plan, proven against the Agents, the policy and the Runbook as they are now.
+    """Return the certified plan after verifying it against the current Agents, policy and Runbook.
 
     Raises ``Refusal`` (``InvalidCertificate``, ``RunbookDiffers``, ``TargetDeleted``, ...) or ``ClusterError``.
     """
     plan = incident.status.plan
     if plan is None:
-        raise Refusal("NoCertificate", "status carries no plan")
+        raise Refusal("NoCertificate", "the Incident's status has no plan")
     try:
         policy = (await read_surroundings(cluster, incident, plan.steps[0].target)).policy
     except Refusal as refusal:
         if refusal.reason != Reason.TARGET_DELETED or record.attempt_of(incident) is None:
             raise
-        # Perhaps by ourselves, before a restart. The policy's own demands were met before the intent was stored.
+        # The executor may have deleted the target before a restart. The policy was checked before the intent was
+        # stored.
         policy = None
     plan = certified_plan(incident, await gather.read_agents(cluster), policy, now)
-    if record.attempt_of(incident) is None:  # what has begun is brought to its end as it was certified
+    if record.attempt_of(incident) is None:  # A started attempt is completed as certified.
         require_provenance(incident, plan, await read_runbook(cluster, plan.runbook))
     return plan
 
@@ -118,17 +119,17 @@ def judge(
     disabled_actions: Collection[ActionName] = (),
     taken_over: Sequence[TakenOver] = (),
 ) -> Cleared:
-    """Ask every guard. Waits for nothing, so that nothing changes between the verdict and the reservation.
+    """Evaluate every guard for a step. Raises ``HeldUp`` or ``Denied``.
 
-    The attempt that is being carried out does not stand in its own way: locks and caps count the others.
-    Raises ``HeldUp`` or ``Denied``.
+    This is synchronous, so nothing can change between the verdict and the reservation. The current attempt is excluded
+    from locks and limits.
     """
-    own, surroundings = record.attempt_of(incident), found.surroundings
-    uid, own_id = incident.metadata.uid, own.id if own is not None else None
+    attempt, surroundings = record.attempt_of(incident), found.surroundings
+    uid, attempt_id = incident.metadata.uid, attempt.id if attempt is not None else None
     verdicts = evaluate(
         GuardInput(
             now=now,
-            incident=record.without(incident, own),
+            incident=record.without(incident, attempt),
             plan=plan,
             step=found.step,
             target=surroundings.situation.target,
@@ -136,7 +137,7 @@ def judge(
             namespace=surroundings.namespace,
             related=surroundings.situation.related,
             versions=surroundings.situation.versions,
-            history=[past for past in history if (past.incident_uid, past.attempt.id) != (uid, own_id)],
+            history=[past for past in history if (past.incident_uid, past.attempt.id) != (uid, attempt_id)],
             taken_over=taken_over,
             impact=compute_impact(plan, found.step, surroundings.situation),
             policies=surroundings.policies,
@@ -145,7 +146,7 @@ def judge(
             disabled_actions=disabled_actions,
         )
     )
-    guards = [judged.to_result() for judged in verdicts]
+    guards = [verdict.to_result() for verdict in verdicts]
     if first_denial(verdicts) is not None:
         until = waiting_until(verdicts)
         if until is not None:
@@ -155,10 +156,10 @@ def judge(
 
 
 async def try_out(cluster: Cluster, cleared: Cleared) -> None:
-    """Let the API server dry-run the write. Raises ``Refusal`` (DryRunRefused, ...) or ``ClusterError``."""
+    """Dry-run the write on the API server. Raises ``Refusal`` (DryRunRefused, ...) or ``ClusterError``."""
     if cleared.step.verb is Verb.NONE:
         return
     try:
         await write(cluster, cleared.step, cleared.target, dry_run=True)
     except (Invalid, Forbidden) as error:
-        raise Refusal("DryRunRefused", f"the API server would refuse: {error}") from error
+        raise Refusal("DryRunRefused", f"the API server rejected the dry run: {error}") from error

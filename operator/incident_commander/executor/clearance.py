@@ -1,4 +1,4 @@
-"""Judges plans one at a time, and reserves target and slot in the same moment. Everything is read before."""
+"""Atomic guard evaluation and reservation of a plan's target and concurrency slot."""
 
 from __future__ import annotations
 
@@ -19,15 +19,17 @@ from incident_commander.guards.gather import read_runbook
 from incident_commander.ports import ChangeHistory, Clock, Cluster
 
 FRESH = timedelta(seconds=2)
-"""What was read longer ago is read again before a write."""
+"""Maximum age of a read before a write. Older data is read again."""
 
 R = TypeVar("R")
 T = TypeVar("T")
 
 
 class Clearance:
-    """``gate`` is held while guards judge and the ledger takes the reservation: so limits are exact, and nobody waits
-    for a request of another.
+    """Clears plans for execution, one at a time.
+
+    ``gate`` is held only while the guards run and the ledger records the reservation. Limits are therefore exact, and
+    no Incident waits for another's API requests.
     """
 
     def __init__(
@@ -46,33 +48,33 @@ class Clearance:
         self._ledger = ledger
         self._claims = claims
         self._gate = gate
-        self._home = operator_namespace
+        self._operator_namespace = operator_namespace
         self._disabled = disabled_actions
         self._history = history
 
     async def of_plan(self, incident: Incident) -> tuple[Plan, Attempt, list[Cleared]]:
-        """The proven plan, the attempt that target and slot are reserved for, and its steps.
+        """Verify and reserve the Incident's plan, and return it with the new attempt and the cleared steps.
 
         Raises ``HeldUp``, ``Denied``, ``Refusal`` (InvalidCertificate, PlanStale, ...) or ``ClusterError``.
         """
 
         async def read() -> tuple[Plan, list[Reading]]:
-            look, claimed = one_look(self._cluster), incident.status.plan
-            if claimed is not None:
-                # Asked side by side, and believed in order: nothing counts before the certificate does.
-                questions = (self._read_step(look, incident, claimed, step) for step in claimed.steps)
-                beside = (gather.read_agents(look), read_runbook(look, claimed.runbook))
-                about = (incident.spec.target_ref, claimed.object, *(step.target for step in claimed.steps))
+            snapshot, unverified = one_look(self._cluster), incident.status.plan
+            if unverified is not None:
+                # Prefetch concurrently. No result is used until the certificate has been verified.
+                step_reads = (self._read_step(snapshot, incident, unverified, step) for step in unverified.steps)
+                other_reads = (gather.read_agents(snapshot), read_runbook(snapshot, unverified.runbook))
+                targets = (incident.spec.target_ref, unverified.object, *(step.target for step in unverified.steps))
                 await asyncio.gather(
-                    asyncio.gather(*questions, *beside, return_exceptions=True),
-                    self._ledger.recall(filter(None, about)),
+                    asyncio.gather(*step_reads, *other_reads, return_exceptions=True),
+                    self._ledger.recall(filter(None, targets)),
                 )
-            plan = await prove(look, incident, self._clock.now())
-            return plan, [await self._read_step(look, incident, plan, step) for step in plan.steps]
+            plan = await prove(snapshot, incident, self._clock.now())
+            return plan, [await self._read_step(snapshot, incident, plan, step) for step in plan.steps]
 
-        def decide(found: tuple[Plan, list[Reading]]) -> tuple[Plan, Attempt, list[Cleared]]:
-            plan, readings = found
-            cleared = [self._judge(reading, incident, plan) for reading in readings]
+        def decide(inputs: tuple[Plan, list[Reading]]) -> tuple[Plan, Attempt, list[Cleared]]:
+            plan, readings = inputs
+            cleared = [self._evaluate_guards(reading, incident, plan) for reading in readings]
             attempt = record.new_attempt(incident, plan, self._clock.now())
             for index, checked in enumerate(cleared):
                 release = find_outdated_release(checked.step, checked.target)
@@ -82,40 +84,42 @@ class Clearance:
 
         plan, attempt, cleared = await self._decide(read, decide)
         try:
-            for one in cleared:
-                await try_out(self._cluster, one)
+            for cleared_step in cleared:
+                await try_out(self._cluster, cleared_step)
         except BaseException:
             self._ledger.release(incident, attempt)
             raise
         return plan, attempt, cleared
 
     async def of_step(self, incident: Incident, plan: Plan, step: Step) -> Cleared:
-        """A step of an attempt that is under way. Raises as ``of_plan`` does."""
+        """Clear one step of a running attempt. Raises the same errors as ``of_plan``."""
 
         async def read() -> Reading:
             return await self._read_step(one_look(self._cluster), incident, plan, step)
 
-        cleared = await self._decide(read, lambda found: self._judge(found, incident, plan))
+        cleared = await self._decide(read, lambda reading: self._evaluate_guards(reading, incident, plan))
         await try_out(self._cluster, cleared)
         return cleared
 
     def expired(self, cleared: Cleared) -> bool:
-        """Whether it was judged too long ago to write now."""
+        """Return True if the clearance is too old to write with."""
         return self._clock.now() - cleared.at > FRESH
 
-    async def _read_step(self, look: Cluster, incident: Incident, plan: Plan, step: Step) -> Reading:
+    async def _read_step(self, snapshot: Cluster, incident: Incident, plan: Plan, step: Step) -> Reading:
         with_config = ActionName.REVERT_CHANGE not in self._disabled
-        return await read_step(look, incident, plan, step, self._home, self._history, with_config=with_config)
+        return await read_step(
+            snapshot, incident, plan, step, self._operator_namespace, self._history, with_config=with_config
+        )
 
     async def _decide(self, read: Callable[[], Awaitable[R]], decide: Callable[[R], T]) -> T:
-        """Read, wait for the gate, and decide; what became old while waiting is read anew."""
+        """Read the inputs, then decide under the gate. Read again if they went stale while waiting."""
         while True:
-            found, asked = await read(), self._clock.now()
+            inputs, read_at = await read(), self._clock.now()
             async with self._gate:
-                if self._clock.now() - asked <= FRESH:
-                    return decide(found)
+                if self._clock.now() - read_at <= FRESH:
+                    return decide(inputs)
 
-    def _judge(self, reading: Reading, incident: Incident, plan: Plan) -> Cleared:
+    def _evaluate_guards(self, reading: Reading, incident: Incident, plan: Plan) -> Cleared:
         history, now = self._ledger.history(), self._clock.now()
         taken_over = self._claims.standing(now)
-        return judge(reading, incident, plan, history, now, self._home, self._disabled, taken_over)
+        return judge(reading, incident, plan, history, now, self._operator_namespace, self._disabled, taken_over)

@@ -1,4 +1,4 @@
-"""The API server as the executor uses it: to look once at many things, and to write in charge only."""
+"""Cluster wrappers for the executor: one caches reads, the other restricts writes to the leader."""
 
 from __future__ import annotations
 
@@ -12,49 +12,52 @@ from incident_commander.errors import Unavailable
 from incident_commander.ports import Cluster, Object
 
 _WRITES = frozenset({"create", "patch", "delete", "evict"})
-_QUESTIONS = frozenset({"get", "list", "offers"})
+_READS = frozenset({"get", "list", "offers"})
 
 
 def in_charge(cluster: Cluster, held: Callable[[], bool], note: Callable[[Object], None]) -> Cluster:
-    """Refuses every write while the Lease is not ``held``. ``note`` is given each Incident that is read or written."""
-    return cast(Cluster, _InCharge(cluster, held, note))
+    """Wrap a cluster to reject writes unless the Lease is ``held``.
+
+    ``note`` receives each Incident read or written.
+    """
+    return cast(Cluster, _LeaderOnlyCluster(cluster, held, note))
 
 
 def one_look(cluster: Cluster) -> Cluster:
-    """Asks each question once: what belongs together is read together, and only as old as this look."""
-    return cast(Cluster, _OneLook(cluster))
+    """Wrap a cluster so that identical reads share one request, for the duration of one decision."""
+    return cast(Cluster, _CachingCluster(cluster))
 
 
-class _InCharge:
+class _LeaderOnlyCluster:
     def __init__(self, cluster: Cluster, held: Callable[[], bool], note: Callable[[Object], None]) -> None:
         self._cluster = cluster
         self._held = held
         self._note = note
 
     def __getattr__(self, name: str) -> Any:
-        ask = getattr(self._cluster, name)
-        return partial(self._ask, ask, name in _WRITES) if name in _WRITES or name == "get" else ask
+        method = getattr(self._cluster, name)
+        return partial(self._call, method, name in _WRITES) if name in _WRITES or name == "get" else method
 
-    async def _ask(self, ask: Any, writes: bool, *args: Any, **options: Any) -> Any:
-        if writes and not options.get("dry_run") and not self._held():
-            raise Unavailable("nothing is written: the executor's Lease is not held any more", reason="NotInCharge")
-        answer = await ask(*args, **options)
+    async def _call(self, method: Any, is_write: bool, *args: Any, **options: Any) -> Any:
+        if is_write and not options.get("dry_run") and not self._held():
+            raise Unavailable("write refused: the executor no longer holds its Lease", reason="NotInCharge")
+        response = await method(*args, **options)
         if args[0] == INCIDENT:
-            self._note(answer)
-        return answer
+            self._note(response)
+        return response
 
 
-class _OneLook:
+class _CachingCluster:
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
-        self._asked: dict[object, asyncio.Future[Any]] = {}
+        self._responses: dict[object, asyncio.Future[Any]] = {}
 
     def __getattr__(self, name: str) -> Any:
-        ask = getattr(self._cluster, name)
-        return partial(self._once, name, ask) if name in _QUESTIONS else ask
+        method = getattr(self._cluster, name)
+        return partial(self._call_once, name, method) if name in _READS else method
 
-    async def _once(self, name: str, ask: Any, *args: Any, **options: Any) -> Any:
-        question = (name, args, tuple(sorted(options.items())))
-        if question not in self._asked:
-            self._asked[question] = asyncio.ensure_future(ask(*args, **options))
-        return await self._asked[question]
+    async def _call_once(self, name: str, method: Any, *args: Any, **options: Any) -> Any:
+        key = (name, args, tuple(sorted(options.items())))
+        if key not in self._responses:
+            self._responses[key] = asyncio.ensure_future(method(*args, **options))
+        return await self._responses[key]

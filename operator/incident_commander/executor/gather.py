@@ -12,7 +12,7 @@ from incident_commander.ports import Cluster
 
 
 async def read_incident(cluster: Cluster, namespace: str, name: str) -> Incident | None:
-    """The Incident now, or None when it is gone. Raises ``Refusal`` for one that a newer version wrote."""
+    """Read an Incident, or return None if it was deleted. Raises ``Refusal`` if this version cannot parse it."""
     try:
         return Incident.model_validate(await cluster.get(kinds.INCIDENT, namespace, name))
     except NotFound:
@@ -24,7 +24,7 @@ async def read_incident(cluster: Cluster, namespace: str, name: str) -> Incident
 
 
 async def read_agents(cluster: Cluster) -> list[Agent]:
-    """All Agents that can be understood; one that cannot has no vote, and still none of ours is lowered."""
+    """Read all Agents. Raises ``Refusal`` if one cannot be parsed, since skipping it could lower the quorum."""
     agents = []
     for obj in await cluster.list(kinds.AGENT):
         try:

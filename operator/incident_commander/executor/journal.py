@@ -1,5 +1,6 @@
-"""Writes ``status.execution``: with the Incident's resourceVersion as precondition, so that two executors,
-or a coordinator that has given up meanwhile, never overlap with ours.
+"""Updates of ``status.execution``.
+
+The Incident's resourceVersion is a precondition, which detects a second executor or a coordinator timeout.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ STORE_TRIES = 10
 
 
 async def store(cluster: Cluster, incident: Incident, execution: Execution) -> Incident:
-    """Store the record; answers the Incident as it is now.
+    """Store the execution record and return the updated Incident.
 
     Raises ``Conflict`` when the Incident changed since it was read, and other ``ClusterError``.
     """
@@ -36,18 +37,18 @@ async def store(cluster: Cluster, incident: Incident, execution: Execution) -> I
 
 
 async def store_outcome(cluster: Cluster, incident: Incident, execution: Execution) -> Incident:
-    """Store what already happened: no concurrent change of the rest of the Incident may lose it.
+    """Store the outcome of a completed write, retrying if other parts of the Incident have changed.
 
-    Raises ``Conflict`` when another executor wrote its attempts since they were read: after a handover its word counts.
+    Raises ``Conflict`` if another executor has updated the attempts: the new leader's record takes precedence.
     """
     for _ in range(STORE_TRIES):
         try:
             return await store(cluster, incident, execution)
         except Conflict:
-            found = Incident.model_validate(
+            current = Incident.model_validate(
                 await cluster.get(kinds.INCIDENT, incident.metadata.namespace, incident.metadata.name)
             )
-            if found.status.execution.attempts != incident.status.execution.attempts:
+            if current.status.execution.attempts != incident.status.execution.attempts:
                 raise
-            incident = found
-    raise Conflict(f"Incident {incident.key} changed {STORE_TRIES} times while an outcome was to be stored")
+            incident = current
+    raise Conflict(f"could not store the outcome in Incident {incident.key} after {STORE_TRIES} write conflicts")

@@ -1,17 +1,15 @@
-"""What the executor knows of past attempts, in memory, so that judging a plan waits for nothing.
+"""The executor's in-memory history of attempts, which lets guards run without I/O.
 
-It is read once when the Lease is taken (``load``): from the Incidents, and from ``incident-commander-attempts``, a
-ConfigMap in the operator's namespace that keeps what guards may still ask of deleted Incidents (``save``). From then on
-it is kept from every Incident that the executor reads or writes (``note``), and from those that its watch shows ended
-(``saw``): there is one executor, and nobody else makes attempts.
+``load`` reads it when the Lease is acquired, from the Incidents and from the ConfigMap ``incident-commander-attempts``,
+where ``save`` retains the attempts of deleted Incidents. Only the leading executor creates attempts, so its own reads
+and writes (``note``) and terminal watch events (``saw``) keep the history current.
 
-- Guards are given ``history()``. A reservation (``reserve``) is an entry like any other: an attempt that is Intended.
-- A person's undo is an entry whose ``undone_by`` is set. It is kept for as long as there is room, all else for the
-  seven days that the loop guard looks back (``guards/attempt_record.py``, ``matters``).
-- Where the ConfigMap has no room, old attempts stay in their archived Incidents. Those about the objects of a plan are
-  looked up before it is judged (``recall``).
-- Others read the ConfigMap: agents and commands (``surroundings.read_history``), and who deletes Incidents, which waits
-  until what matters of them is kept there.
+A reservation is an ordinary entry with the outcome Intended. An undo by a user has ``undone_by`` set and is retained as
+long as space permits. See ``guards/attempt_record.py`` for the retention of other entries. Attempts that do not fit in
+the ConfigMap remain in their archived Incidents, where ``recall`` finds them before a plan is evaluated.
+
+Agents and the CLI also read the ConfigMap (``read_history``). Retention deletes an Incident only after its relevant
+attempts are stored there.
 """
 
 from __future__ import annotations
@@ -39,96 +37,96 @@ _log = structlog.get_logger(__name__)
 
 
 class Ledger:
-    """Past attempts by the UID of their Incident. Nothing but ``load``, ``recall`` and ``save`` waits for anything."""
+    """Past attempts by Incident UID. Only ``load``, ``recall`` and ``save`` perform I/O."""
 
     def __init__(self, cluster: Cluster, clock: Clock, namespace: str) -> None:
         self._cluster = cluster
         self._clock = clock
         self._namespace = namespace
-        self._past: dict[str, list[PastAttempt]] = {}
-        self._ended: set[str] | None = None
-        self._noted: dict[str, list[PastAttempt]] = {}
-        """While it is loaded: what the watch shows to have ended, and what was read or written meanwhile."""
+        self._attempts: dict[str, list[PastAttempt]] = {}
+        self._finished_during_load: set[str] | None = None
+        self._updated_during_load: dict[str, list[PastAttempt]] = {}
+        """Buffers used during ``load``: Incidents that finished, and Incidents that were read or written."""
         self._changed = False
-        self._saving = asyncio.Lock()
+        self._save_lock = asyncio.Lock()
 
     async def load(self) -> None:
-        """Read everything anew. Raises ``ClusterError``; what was known before is kept then."""
-        self._ended, self._noted = set(), {}
+        """Reload the history. Raises ``ClusterError``, in which case the previous history is retained."""
+        self._finished_during_load, self._updated_during_load = set(), {}
         try:
-            kept = await read_kept_attempts(self._cluster, self._namespace)
-            # What guards may still ask of archived Incidents is kept, or is recalled: ``coordinator/archiving.py``.
-            listed = await list_attempts(self._cluster, NOT_ARCHIVED if kept is not None else None)
-            there = {past.incident_uid for past in listed}
-            gone = [replace(past, terminal=True) for past in kept or () if past.incident_uid not in there]
-            self._past = {}
-            for past in (*gone, *listed):
-                self._past.setdefault(past.incident_uid, []).append(past)
-            self._past |= self._noted
+            stored = await read_kept_attempts(self._cluster, self._namespace)
+            # Attempts of archived Incidents come from the ConfigMap or ``recall``; see ``coordinator/archiving.py``.
+            listed = await list_attempts(self._cluster, NOT_ARCHIVED if stored is not None else None)
+            listed_uids = {past.incident_uid for past in listed}
+            unlisted = [replace(past, terminal=True) for past in stored or () if past.incident_uid not in listed_uids]
+            self._attempts = {}
+            for past in (*unlisted, *listed):
+                self._attempts.setdefault(past.incident_uid, []).append(past)
+            self._attempts |= self._updated_during_load
             self._changed = True
         finally:
-            ended, self._ended = self._ended, None
+            ended, self._finished_during_load = self._finished_during_load, None
             for uid in ended:
-                self._end(uid)
+                self._mark_terminal(uid)
 
     async def recall(self, targets: Iterable[TargetRef]) -> None:
-        """Learn what archived Incidents about these objects record. Raises ``ClusterError``."""
+        """Load the attempts of archived Incidents about these objects. Raises ``ClusterError``."""
         for namespace, label in sorted({filed_under(target, self._namespace) for target in targets}):
             labels = f"{LABEL_TARGET_HASH}={label},{LABEL_ARCHIVED}"
             async for page in pages(self._cluster, kinds.INCIDENT, labels, namespace):
                 for past in (past for incident in page for past in past_attempts(incident)[0]):
-                    known = self._past.get(past.incident_uid, [])  # it may be newer
-                    if matters(past, self._clock.now()) and all(one.attempt.id != past.attempt.id for one in known):
+                    known = self._attempts.get(past.incident_uid, [])  # The in-memory entry may be newer.
+                    if matters(past, self._clock.now()) and all(entry.attempt.id != past.attempt.id for entry in known):
                         self._put(past.incident_uid, [*known, past])
 
     def history(self) -> list[PastAttempt]:
-        """All that may matter to a guard now."""
+        """Return the attempts that are still relevant to guards, and evict the rest."""
         now = self._clock.now()
-        for uid, known in list(self._past.items()):
+        for uid, known in list(self._attempts.items()):
             if not any(matters(past, now) for past in known):
-                del self._past[uid]
-        return [past for known in self._past.values() for past in known]
+                del self._attempts[uid]
+        return [past for known in self._attempts.values() for past in known]
 
     def note(self, incident: Object) -> None:
-        """An Incident (as JSON) as it was read just now: it replaces what was known of it."""
-        found, _ = past_attempts(incident)
-        self._put(fields.text(incident, "metadata", "uid"), found)
+        """Replace an Incident's entries with those in its freshly read JSON."""
+        attempts, _ = past_attempts(incident)
+        self._put(fields.text(incident, "metadata", "uid"), attempts)
 
     def reserve(self, incident: Incident, attempt: Attempt) -> None:
-        """Take target and slot for an attempt that is about to be stored; ``note`` of what was stored replaces it."""
+        """Reserve the target and a concurrency slot until ``note`` records the stored attempt."""
         uid = incident.metadata.uid
         self.release(incident, attempt)
-        made = PastAttempt(uid, incident.key, incident.status.phase.terminal, in_short(attempt.to_json()))
-        self._put(uid, [*self._past.get(uid, ()), made])
+        reservation = PastAttempt(uid, incident.key, incident.status.phase.terminal, in_short(attempt.to_json()))
+        self._put(uid, [*self._attempts.get(uid, ()), reservation])
 
     def release(self, incident: Incident, attempt: Attempt) -> None:
-        """Give it back: the attempt was not stored."""
+        """Release the reservation of an attempt that was not stored."""
         uid = incident.metadata.uid
-        self._put(uid, [past for past in self._past.get(uid, ()) if past.attempt.id != attempt.id])
+        self._put(uid, [past for past in self._attempts.get(uid, ()) if past.attempt.id != attempt.id])
 
     def gone(self, incident: str) -> None:
-        """An Incident, by ``namespace/name``, that was asked for and does not exist any more."""
-        for uid, known in list(self._past.items()):
+        """Mark the attempts of a deleted Incident (``namespace/name``) as terminal."""
+        for uid, known in list(self._attempts.items()):
             if any(past.incident == incident for past in known):
-                self._end(uid)
+                self._mark_terminal(uid)
 
     def saw(self, event_type: str | None, body: Mapping[str, Any]) -> None:
-        """An event of the watch. It may be older than what was read or written here: only an end counts."""
+        """Handle a watch event. Events may be stale, so only deletions and terminal phases are applied."""
         uid = fields.text(body, "metadata", "uid")
         phase = fields.text(body, "status", "phase")
         if event_type != "DELETED" and not (phase in list(Phase) and Phase(phase).terminal):
             return
-        self._end(uid)
+        self._mark_terminal(uid)
 
     def begin(self) -> None:
-        """The watch begins with a list; there is nothing to do."""
+        """Ignore the start of a relist."""
 
     def look_again(self) -> None:
-        """The watch's periodic call; there is nothing to do."""
+        """Ignore the watch's periodic resync."""
 
     async def save(self) -> None:
-        """Store what guards may still ask for, if that changed. Where it fails, the next call tries again."""
-        async with self._saving:
+        """Write the history to the ConfigMap if it has changed. A failed write is retried on the next call."""
+        async with self._save_lock:
             if not self._changed:
                 return
             self._changed = False
@@ -137,7 +135,7 @@ class Ledger:
                 await self._store(text)
             except ClusterError as error:
                 self._changed = True
-                _log.warning("Past attempts were not stored apart from their Incidents", error=str(error))
+                _log.warning("Failed to save the attempt history to its ConfigMap; will retry", error=str(error))
                 return
 
     async def _store(self, text: str) -> None:
@@ -152,16 +150,16 @@ class Ledger:
             except AlreadyExists:
                 return await self._store(text)
 
-    def _end(self, uid: str) -> None:
-        if self._ended is not None:
-            self._ended.add(uid)  # its attempts may not be read yet
+    def _mark_terminal(self, uid: str) -> None:
+        if self._finished_during_load is not None:
+            self._finished_during_load.add(uid)  # its attempts may not be read yet
         else:
-            self._put(uid, [replace(past, terminal=True) for past in self._past.get(uid, ())])
+            self._put(uid, [replace(past, terminal=True) for past in self._attempts.get(uid, ())])
 
-    def _put(self, uid: str, found: list[PastAttempt]) -> None:
-        if self._ended is not None:
-            self._noted[uid] = found
-        if found == self._past.get(uid, []):
+    def _put(self, uid: str, attempts: list[PastAttempt]) -> None:
+        if self._finished_during_load is not None:
+            self._updated_during_load[uid] = attempts
+        if attempts == self._attempts.get(uid, []):
             return
         self._changed = True
-        self._past[uid] = found
+        self._attempts[uid] = attempts

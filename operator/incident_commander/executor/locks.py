@@ -1,4 +1,4 @@
-"""Locks by name: what is held is one target, and not the executor."""
+"""Named locks, so that work on one target does not block other targets."""
 
 from __future__ import annotations
 
@@ -9,14 +9,14 @@ from weakref import WeakValueDictionary
 
 
 class Locks:
-    """A lock for each name that somebody asks for; it is forgotten when nobody holds it or waits for it."""
+    """Locks created on demand by name, and discarded when no task holds or awaits them."""
 
     def __init__(self) -> None:
         self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
 
     @asynccontextmanager
     async def hold(self, names: Iterable[str]) -> AsyncIterator[None]:
-        """All of them, taken in order, so that two who want the same never wait for each other."""
+        """Acquire all the named locks, in sorted order to avoid deadlocks."""
         async with AsyncExitStack() as stack:
             for name in sorted(set(names)):
                 lock = self._locks.get(name)

@@ -1,4 +1,4 @@
-"""The executor: the only identity that writes to workloads, and only what a certificate proves.
+"""The executor: the only identity that writes to workloads, and only with a valid certificate.
 
 Level-triggered. An intent is stored before the first write and the outcome after the last, so that a crash at any point
 resumes without acting twice.
@@ -32,12 +32,12 @@ from incident_commander.ports import ChangeHistory, Clock, Cluster, Telemetry, U
 _log = structlog.get_logger(__name__)
 
 KEEP_SECONDS = 2.0
-"""How often the ledger is looked after."""
+"""Interval between saves of the ledger."""
 
 
 @dataclass(frozen=True, slots=True)
 class ExecutorSettings:
-    """Where the operator lives, what is never done, and when the breaker trips."""
+    """The operator's namespace, the disabled actions and the circuit breaker threshold."""
 
     operator_namespace: str = "incident-commander"
     disabled_actions: frozenset[ActionName] = frozenset()
@@ -45,11 +45,10 @@ class ExecutorSettings:
 
 
 class Executor:
-    """Reconciles Incidents, different ones side by side; one target is written to by one of them at a time.
+    """Reconciles Incidents concurrently, with at most one writer per target.
 
-    ``_gate`` is held while guards judge and the ledger takes a reservation, and while nothing else is done: so locks,
-    budgets and limits are exact. There is one executor: ``term`` answers which time it is that this process holds the
-    Lease, and 0 while it does not. Nothing is written then.
+    ``_gate`` serialises guard evaluation and reservation, which makes locks, budgets and limits exact. ``term`` returns
+    this process's leadership term, or 0 if it does not hold the Lease, in which case nothing is written.
     """
 
     def __init__(
@@ -67,29 +66,31 @@ class Executor:
         self._settings = settings or ExecutorSettings()
         self._term = term
         self._cluster = in_charge(cluster, lambda: bool(self._term()), lambda obj: self.ledger.note(obj))
-        home, disabled = self._settings.operator_namespace, self._settings.disabled_actions
-        self.ledger = Ledger(self._cluster, clock, home)
+        namespace, disabled = self._settings.operator_namespace, self._settings.disabled_actions
+        self.ledger = Ledger(self._cluster, clock, namespace)
         self.claims = Claims()
-        self._loaded = 0
-        self._loading = asyncio.Lock()
+        self._loaded_term = 0
+        self._load_lock = asyncio.Lock()
         self._gate = asyncio.Lock()
-        self._incidents, self._targets = Locks(), Locks()
-        self._clearance = Clearance(self._cluster, clock, self.ledger, self.claims, self._gate, home, disabled, history)
-        self._carrying = Carrying(self._cluster, clock, self._clearance, self._telemetry)
+        self._incident_locks, self._targets = Locks(), Locks()
+        self._clearance = Clearance(
+            self._cluster, clock, self.ledger, self.claims, self._gate, namespace, disabled, history
+        )
+        self._step_writer = Carrying(self._cluster, clock, self._clearance, self._telemetry)
         self.wake: Callable[[str, str], None] | None = None
-        """Called for an Incident whose turn has come, before the time that ``reconcile`` answered."""
+        """Callback that requeues a waiting Incident early when a slot becomes free."""
         self._queued: dict[tuple[str, str], None] = {}
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """Do what the Incident's phase asks for; answers in how many seconds to look again.
+        """Execute or undo according to the Incident's phase, and return the requeue delay in seconds.
 
-        Raises ``ClusterError`` when the API server does not answer usefully; the caller retries.
+        Raises ``ClusterError`` if an API request fails; the caller retries.
         """
-        async with self._incidents.hold([f"{namespace}/{name}"]):
+        async with self._incident_locks.hold([f"{namespace}/{name}"]):
             try:
                 incident = await gather.read_incident(self._cluster, namespace, name)
             except Refusal as refusal:
-                _log.error("Incident cannot be understood and is left alone", problem=str(refusal))
+                _log.error("Skipping an Incident that cannot be parsed", problem=str(refusal))
                 return None
             if incident is None:
                 self.ledger.gone(f"{namespace}/{name}")
@@ -97,46 +98,46 @@ class Executor:
             phase = incident.status.phase
             if phase is Phase.EXECUTING:
                 return await self._execute(incident)
-            if phase is Phase.ROLLING_BACK or (phase.terminal and _abandoned(incident)):
-                return await self._take_back(incident)
-            if phase.terminal and _undo_given_up(incident):
+            if phase is Phase.ROLLING_BACK or (phase.terminal and _has_abandoned_attempt(incident)):
+                return await self._undo(incident)
+            if phase.terminal and _has_undo_timed_out(incident):
                 await note_undone(self._cluster, self._clock, incident)
             return None
 
     async def keep_ledger(self) -> float:
-        """Load it when the Lease was taken, and store what others read of it; answers when to come again."""
-        await self._know_the_past()
+        """Load the ledger once per leadership term, save any changes, and return the seconds until the next call."""
+        await self._ensure_ledger_loaded()
         await self.ledger.save()
         return KEEP_SECONDS
 
-    async def _know_the_past(self) -> None:
-        async with self._loading:
+    async def _ensure_ledger_loaded(self) -> None:
+        async with self._load_lock:
             term = self._term()
             if not term:
-                raise Unavailable("the executor's Lease is not held any more", reason="NotInCharge")
-            if self._loaded != term:
+                raise Unavailable("the executor no longer holds its Lease", reason="NotInCharge")
+            if self._loaded_term != term:
                 await self.ledger.load()
-                self._loaded = term
+                self._loaded_term = term
 
     async def _execute(self, incident: Incident) -> float | None:
         attempt = record.attempt_of(incident)
         if attempt is not None and attempt.outcome is not StepOutcome.INTENDED:
             return None
-        await self._know_the_past()
+        await self._ensure_ledger_loaded()
         try:
-            again = await (self._begin(incident) if attempt is None else self._resume(incident, attempt))
+            requeue_after = await (self._begin(incident) if attempt is None else self._resume(incident, attempt))
         except Overtaken:
-            again = 0.0
-        except HeldUp as held:
-            if any(guard.reason == Reason.TOO_MANY_AT_ONCE for guard in held.guards):
+            requeue_after = 0.0
+        except HeldUp as deferral:
+            if any(guard.reason == Reason.TOO_MANY_AT_ONCE for guard in deferral.guards):
                 self._queued[str(incident.metadata.namespace), incident.metadata.name] = None
-                return await self._wait(incident, held)
-            again = await self._wait(incident, held)
-        self._next()
-        return again
+                return await self._wait(incident, deferral)
+            requeue_after = await self._wait(incident, deferral)
+        self._wake_next()
+        return requeue_after
 
     async def _begin(self, incident: Incident) -> float | None:
-        """Judge the plan, reserve its targets, store the intent, and write."""
+        """Check the plan, reserve its targets, store the intent and execute the steps."""
         try:
             plan, attempt, cleared = await self._clearance.of_plan(incident)
         except Denied as denied:
@@ -144,58 +145,58 @@ class Executor:
         except Refusal as refusal:
             return await self._refuse(incident, refusal, ())
         execution = record.with_attempt(incident.status.execution, attempt)
-        found = [guard for guard in cleared[-1].guards if guard.message]
-        execution = execution.model_copy(update={"guards": found[:32]})
+        guard_results = [guard for guard in cleared[-1].guards if guard.message]
+        execution = execution.model_copy(update={"guards": guard_results[:32]})
         try:
             stored = await journal.store(self._cluster, incident, execution)
         except Conflict:
             self.ledger.release(incident, attempt)
             return 0.0
         async with self._targets.hold(_targets(attempt)):
-            return await self._carrying.carry_out(stored, plan, attempt, cleared[0])
+            return await self._step_writer.carry_out(stored, plan, attempt, cleared[0])
 
     async def _resume(self, incident: Incident, attempt: Attempt) -> float | None:
-        """Go on with an attempt whose intent is stored: perhaps this process', perhaps that of one before."""
+        """Resume an attempt whose intent was stored by this process or a previous leader."""
         async with self._targets.hold(_targets(attempt)):
             try:
                 plan = await prove(self._cluster, incident, self._clock.now())
             except Refusal as refusal:
-                await self._carrying.settle(incident, attempt, refusal)
+                await self._step_writer.settle(incident, attempt, refusal)
                 return None
-            return await self._carrying.carry_out(incident, plan, attempt, None)
+            return await self._step_writer.carry_out(incident, plan, attempt, None)
 
-    async def _take_back(self, incident: Incident) -> float | None:
-        """Undo the last attempt. Waits for nobody but who is writing to the same target at this moment."""
-        asked = self._clock.now()
+    async def _undo(self, incident: Incident) -> float | None:
+        """Undo the last attempt, waiting only for a concurrent write to the same target."""
+        requested_at = self._clock.now()
         async with self._targets.hold(_targets(*incident.status.execution.attempts[-1:])):
-            if self._clock.now() - asked > FRESH:
+            if self._clock.now() - requested_at > FRESH:
                 return 0.0
             for step in await take_back(self._cluster, self._clock, incident):
                 self._telemetry.step_finished(step.action.value, step.outcome.value)
-        self._next()
+        self._wake_next()
         await self._trip_if_needed()
         return None
 
-    def _next(self) -> None:
-        """A slot may be free: let the one try that has waited for the longest."""
+    def _wake_next(self) -> None:
+        """Requeue the Incident that has waited longest for a concurrency slot."""
         if self.wake is not None and self._queued:
             key = next(iter(self._queued))
             del self._queued[key]
             self.wake(*key)
 
-    async def _wait(self, incident: Incident, held: HeldUp) -> float | None:
-        """Record once what holds it up, and come back."""
+    async def _wait(self, incident: Incident, deferral: HeldUp) -> float | None:
+        """Record the blocking guards if they have changed, and return the requeue delay in seconds."""
         execution, now = incident.status.execution, self._clock.now()
-        said = [(guard.guard, guard.reason) for guard in execution.guards if not guard.allowed]
-        known = said == [(guard.guard, guard.reason) for guard in held.guards if not guard.allowed]
-        if not known or execution.waiting_until is None or execution.waiting_until <= now:
-            execution = execution.model_copy(update={"waiting_until": held.until, "guards": held.guards[:32]})
+        recorded = [(guard.guard, guard.reason) for guard in execution.guards if not guard.allowed]
+        unchanged = recorded == [(guard.guard, guard.reason) for guard in deferral.guards if not guard.allowed]
+        if not unchanged or execution.waiting_until is None or execution.waiting_until <= now:
+            execution = execution.model_copy(update={"waiting_until": deferral.until, "guards": deferral.guards[:32]})
             try:
                 await journal.store(self._cluster, incident, execution)
             except Conflict:
                 return 0.2
-            self._count_denials(held.guards, "Waiting")
-        return max(1.0, (held.until - now).total_seconds())
+            self._count_denials(deferral.guards, "Waiting")
+        return max(1.0, (deferral.until - now).total_seconds())
 
     async def _refuse(self, incident: Incident, refusal: Refusal, guards: Sequence[GuardResult]) -> float | None:
         """Record that nothing was done, and why."""
@@ -226,26 +227,26 @@ class Executor:
         state, _ = await read_breaker(self._cluster, namespace)
         if state.tripped:
             return
-        await self._know_the_past()
+        await self._ensure_ledger_loaded()
         trips = breaker.find_trips(self.ledger.history(), state, now=now, rule=self._settings.breaker)
         for scope, reason in trips.items():
             await breaker.trip(self._cluster, namespace, reason, now, scope)
 
 
 def _targets(*attempts: Attempt) -> list[str]:
-    """What they write to, as names of locks."""
+    """Return the lock names for the attempts' targets."""
     return [step.target.uid or str(step.target) for attempt in attempts for step in attempt.steps]
 
 
-def _abandoned(incident: Incident) -> bool:
-    """An attempt was under way when the coordinator gave up: nobody measures it, so it is taken back."""
+def _has_abandoned_attempt(incident: Incident) -> bool:
+    """Return True if the last attempt was left unfinished. It will not be verified, so it must be undone."""
     attempts = incident.status.execution.attempts
     return bool(attempts) and attempts[-1].outcome in (StepOutcome.INTENDED, StepOutcome.UNDOING)
 
 
-def _undo_given_up(incident: Incident) -> bool:
-    """The coordinator asked for an undo and was answered nothing in time."""
+def _has_undo_timed_out(incident: Incident) -> bool:
+    """Return True if the coordinator timed out waiting for an undo."""
     attempts = incident.status.execution.attempts
     resolved = find_condition(incident.status.conditions, ConditionType.RESOLVED)
-    given_up = resolved is not None and resolved.reason == Reason.UNDO_FAILED
-    return given_up and bool(attempts) and attempts[-1].outcome is StepOutcome.APPLIED
+    undo_failed = resolved is not None and resolved.reason == Reason.UNDO_FAILED
+    return undo_failed and bool(attempts) and attempts[-1].outcome is StepOutcome.APPLIED

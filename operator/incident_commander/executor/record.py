@@ -1,4 +1,4 @@
-"""The executor's records in ``status.execution``: attempts and steps, changed by copying. Pure."""
+"""Pure functions that build and update the attempts and steps in ``status.execution``."""
 
 from __future__ import annotations
 
@@ -20,14 +20,14 @@ from incident_commander.api.reasons import Reason
 from incident_commander.errors import Refusal
 
 EVICTION_PAUSE = 10.0
-"""Seconds until an eviction that was refused is asked for again, as ``kubectl drain`` does."""
+"""Seconds between retries of a refused eviction. ``kubectl drain`` also retries."""
 EVICTION_PATIENCE = timedelta(minutes=5)
-"""How long a drain waits for its pods to be ready elsewhere; then it is taken back. An execution may take longer."""
-_WAITED_FOR = frozenset({"DisruptionBudgetSpent", "DisruptionBudgetsUnknown", "BelowHealthyFloor"})
+"""How long a drain waits for replacement pods to become ready before it is undone. Below the execution timeout."""
+_RETRYABLE_REASONS = frozenset({"DisruptionBudgetSpent", "DisruptionBudgetsUnknown", "BelowHealthyFloor"})
 
 
 def new_attempt(incident: Incident, plan: Plan, now: datetime) -> Attempt:
-    """An attempt with the intent of every step, to be stored before the first write."""
+    """Build an attempt that records the intent of every step, to be stored before the first write."""
     round_ = incident.status.consensus.round
     return Attempt(
         id=attempt_id(round_, plan.digest),
@@ -36,12 +36,12 @@ def new_attempt(incident: Incident, plan: Plan, now: datetime) -> Attempt:
         runbook=plan.runbook,
         started_at=now,
         outcome=StepOutcome.INTENDED,
-        steps=[_intended(step, now) for step in plan.steps],
+        steps=[_build_intent(step, now) for step in plan.steps],
         fingerprints=sorted({alert.fingerprint for alert in incident.spec.alerts})[:50],
     )
 
 
-def _intended(step: Step, now: datetime) -> StepRecord:
+def _build_intent(step: Step, now: datetime) -> StepRecord:
     return StepRecord(
         name=step.name,
         action=step.action,
@@ -59,7 +59,7 @@ def _intended(step: Step, now: datetime) -> StepRecord:
 
 
 def with_attempt(execution: Execution, attempt: Attempt) -> Execution:
-    """The record with that attempt added, or replaced by id. At the bound the oldest is dropped."""
+    """Return the record with the attempt added or replaced by id, dropping the oldest attempt at the limit."""
     if any(a.id == attempt.id for a in execution.attempts):
         attempts = [attempt if a.id == attempt.id else a for a in execution.attempts]
     else:
@@ -68,33 +68,33 @@ def with_attempt(execution: Execution, attempt: Attempt) -> Execution:
 
 
 def with_step(attempt: Attempt, index: int, **values: object) -> Attempt:
-    """The attempt with fields of one step replaced."""
+    """Return the attempt with the given fields of one step replaced."""
     steps = [s.model_copy(update=values) if n == index else s for n, s in enumerate(attempt.steps)]
     return attempt.model_copy(update={"steps": steps})
 
 
 def worth_waiting(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> bool:
-    """Whether an eviction was refused for what our own evictions of the same attempt did, which passes."""
-    refused_for_now = values.get("outcome") is StepOutcome.REFUSED and values.get("reason") in _WAITED_FOR
+    """Return True if an eviction is only temporarily blocked by earlier evictions of the same attempt."""
+    refused_for_now = values.get("outcome") is StepOutcome.REFUSED and values.get("reason") in _RETRYABLE_REASONS
     begun = any(s.outcome is StepOutcome.APPLIED for s in attempt.steps)
     return step.verb is Verb.EVICT and refused_for_now and begun and now < attempt.started_at + EVICTION_PATIENCE
 
 
 def waiting(attempt: Attempt, step: Step, values: Mapping[str, object], now: datetime) -> Attempt:
-    """The attempt with what its next eviction waits for. ``finish`` replaces it; the time tells how long already."""
+    """Return the attempt with a message stating what blocks its next eviction, and since when."""
     message = f"waiting since {format_time(now)} for {step.target}: {values['message']}"
     return attempt.model_copy(update={"reason": str(values["reason"])[:256], "message": message[:1024]})
 
 
 def finish(attempt: Attempt, outcome: StepOutcome, reason: str, message: str, now: datetime) -> Attempt:
-    """The attempt with its outcome."""
+    """Return the attempt with its outcome and finish time set."""
     return attempt.model_copy(
         update={"outcome": outcome, "reason": reason[:256], "message": message[:1024], "finished_at": now}
     )
 
 
 def attempt_of(incident: Incident) -> Attempt | None:
-    """The attempt that belongs to the present round and plan."""
+    """Return the attempt for the current round and plan, or None."""
     consensus = incident.status.consensus
     return next(
         (
@@ -107,21 +107,21 @@ def attempt_of(incident: Incident) -> Attempt | None:
 
 
 def without(incident: Incident, attempt: Attempt | None) -> Incident:
-    """The Incident as if that attempt had not been recorded yet."""
+    """Return a copy of the Incident without the given attempt."""
     if attempt is None:
         return incident
     execution = incident.status.execution
-    kept = execution.model_copy(update={"attempts": [a for a in execution.attempts if a.id != attempt.id]})
-    return incident.model_copy(update={"status": incident.status.model_copy(update={"execution": kept})})
+    remaining = execution.model_copy(update={"attempts": [a for a in execution.attempts if a.id != attempt.id]})
+    return incident.model_copy(update={"status": incident.status.model_copy(update={"execution": remaining})})
 
 
 def refused(refusal: Refusal) -> StepOutcome:
-    """Nothing to change is a recorded result of its own; everything else was refused."""
+    """Map a refusal to a step outcome: NoOp if there was nothing to change, otherwise Refused."""
     return StepOutcome.NO_OP if refusal.reason == Reason.NO_OP else StepOutcome.REFUSED
 
 
 def refused_attempt(incident: Incident, now: datetime) -> Attempt:
-    """An attempt that never got as far as an intent. The plan may be unreadable, so it holds no steps."""
+    """Build an attempt that was refused before its intent was stored. It has no steps: the plan may be unreadable."""
     consensus, plan = incident.status.consensus, incident.status.plan
     return Attempt(
         id=attempt_id(consensus.round, consensus.plan_digest),
@@ -135,15 +135,15 @@ def refused_attempt(incident: Incident, now: datetime) -> Attempt:
 
 
 def conclude(attempt: Attempt, now: datetime) -> Attempt:
-    """The attempt's outcome from its steps'. Half done is Failed: the coordinator then asks for the undo."""
+    """Derive the attempt's outcome from its steps. A partly applied attempt is Failed, which triggers an undo."""
     outcomes = [step.outcome for step in attempt.steps]
-    bad = next((s for s in attempt.steps if s.outcome not in (StepOutcome.APPLIED, StepOutcome.NO_OP)), None)
+    failed = next((s for s in attempt.steps if s.outcome not in (StepOutcome.APPLIED, StepOutcome.NO_OP)), None)
     written = [s for s in attempt.steps if s.outcome is StepOutcome.APPLIED and s.verb is not Verb.NONE]
     message = "; ".join(s.message for s in attempt.steps if s.message)
-    if bad is None:
+    if failed is None:
         outcome = StepOutcome.APPLIED if StepOutcome.APPLIED in outcomes else StepOutcome.NO_OP
         return finish(attempt, outcome, outcome.value, message, now)
     if written:
-        return finish(attempt, StepOutcome.FAILED, Reason.PARTLY_APPLIED, f"{bad.name}: {bad.message}", now)
-    outcome = StepOutcome.FAILED if bad.outcome is StepOutcome.INTENDED else bad.outcome
-    return finish(attempt, outcome, bad.reason, bad.message, now)
+        return finish(attempt, StepOutcome.FAILED, Reason.PARTLY_APPLIED, f"{failed.name}: {failed.message}", now)
+    outcome = StepOutcome.FAILED if failed.outcome is StepOutcome.INTENDED else failed.outcome
+    return finish(attempt, outcome, failed.reason, failed.message, now)

@@ -1,4 +1,4 @@
-"""Writes the steps of an attempt whose intent is stored, each checked again, and records what became of them."""
+"""Execution of an attempt's steps: each is checked again, written and recorded."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ from incident_commander.ports import Clock, Cluster, Object, Telemetry
 _log = structlog.get_logger(__name__)
 
 WRITE_TRIES = 5
-"""How often a write is tried anew when its target changes in between; each time all is checked again."""
+"""Maximum tries for a write that conflicts. All checks are repeated on each try."""
 
 
 class Overtaken(Exception):
-    """The coordinator gave the attempt up, or another executor took it over: nothing more is written."""
+    """The coordinator abandoned the attempt, or another executor took it over. No further writes are allowed."""
 
 
 class Carrying:
-    """Who calls it holds the locks of the targets."""
+    """Writes the steps of an attempt. The caller must hold the target locks."""
 
     def __init__(self, cluster: Cluster, clock: Clock, clearance: Clearance, telemetry: Telemetry) -> None:
         self._cluster = cluster
@@ -38,18 +38,17 @@ class Carrying:
     async def carry_out(
         self, incident: Incident, plan: Plan, attempt: Attempt, cleared: Cleared | None
     ) -> float | None:
-        """Write every step that is not written yet, then store the outcome.
+        """Write the remaining steps, then store the outcome.
 
-        ``cleared``: the first one, judged just now; None for an attempt that another process may have begun.
-
-        An eviction that has to wait for pods that moved before is asked for again later: answers in how many seconds.
-        Raises ``Overtaken`` or ``ClusterError``; what was written until then is found again by reading.
+        ``cleared`` is the fresh clearance of the first step, or None when resuming. Returns a requeue delay in seconds
+        if an eviction must wait for replacement pods. Raises ``Overtaken`` or ``ClusterError``; completed writes are
+        then rediscovered from the cluster.
         """
         before, resumed = attempt, cleared is None
         for index, step in enumerate(plan.steps):
             if attempt.steps[index].outcome is not StepOutcome.INTENDED:
                 continue
-            values = await self._step(incident, plan, step, cleared, resumed=resumed)
+            values = await self._execute_step(incident, plan, step, cleared, resumed=resumed)
             cleared = None
             if record.worth_waiting(attempt, step, values, self._clock.now()):
                 if attempt != before or attempt.reason != values["reason"]:
@@ -70,12 +69,12 @@ class Carrying:
         return None
 
     async def settle(self, incident: Incident, attempt: Attempt, refusal: Refusal) -> None:
-        """End an attempt that may not go on: what it wrote stands there and is measured, or taken back."""
+        """Finish an attempt that may not continue, recording its completed writes for verification or undo."""
         refused = {"outcome": record.refused(refusal), "reason": refusal.reason, "message": str(refusal)[:1024]}
         for index, step in enumerate(attempt.steps):
             if step.outcome is not StepOutcome.INTENDED:
                 continue
-            values = await self._found(step)
+            values = await self._find_applied(step)
             attempt = record.with_step(attempt, index, finished_at=self._clock.now(), **(values or refused))
         _log.warning(str(refusal), incident=incident.key, step="resume", reason=refusal.reason)
         await self._conclude(incident, attempt)
@@ -86,8 +85,9 @@ class Carrying:
         await self._store(incident, record.conclude(attempt, self._clock.now()))
 
     async def _store(self, incident: Incident, attempt: Attempt) -> None:
-        """Other changes of the Incident do not matter. Raises ``Overtaken``: an attempt that the coordinator gave up
-        meanwhile keeps its intent, and is taken back for that.
+        """Store the attempt, retrying on unrelated changes to the Incident.
+
+        Raises ``Overtaken`` if the coordinator abandoned the attempt, which then stays Intended and is undone.
         """
         while True:
             try:
@@ -95,22 +95,22 @@ class Carrying:
                 await journal.store(self._cluster, incident, execution)
                 return
             except Conflict:
-                incident = await self._still_wanted(incident)
+                incident = await self._require_active_attempt(incident)
 
-    async def _step(
+    async def _execute_step(
         self, incident: Incident, plan: Plan, step: Step, cleared: Cleared | None, *, resumed: bool
     ) -> dict[str, object]:
-        """One step; answers the record's new fields."""
+        """Execute one step and return the fields to update in its record."""
         if step.verb is Verb.NONE:
             return {"outcome": StepOutcome.APPLIED, "reason": "Escalated"}
         for _ in range(WRITE_TRIES):
             try:
                 if cleared is None or self._clearance.expired(cleared):
-                    done = await self._found(step, resumed=resumed)
+                    done = await self._find_applied(step, resumed=resumed)
                     if done is not None:
                         return done
                     cleared = await self._clearance.of_step(incident, plan, step)
-                    require_unclaimed((await self._still_wanted(incident)).spec.claim)
+                    require_unclaimed((await self._require_active_attempt(incident)).spec.claim)
                 result = await write(self._cluster, cleared.step, cleared.target, dry_run=False)
             except Conflict:
                 cleared = None
@@ -119,7 +119,7 @@ class Carrying:
                 return {"outcome": StepOutcome.REFUSED, "reason": held.reason, "message": str(held)}
             except Refusal as refusal:
                 if resumed and refusal.reason == Reason.PLAN_STALE:
-                    message = f"after a restart: whether the change was made is not known, because {refusal}"
+                    message = f"the executor restarted and cannot determine whether the change was applied: {refusal}"
                     return {"outcome": StepOutcome.FAILED, "reason": "UnsureAfterRestart", "message": message[:1024]}
                 return {"outcome": record.refused(refusal), "reason": refusal.reason, "message": str(refusal)[:1024]}
             return {
@@ -128,22 +128,26 @@ class Carrying:
                 "result_generation": result.generation,
                 "observed_resource_version": cleared.target["metadata"].get("resourceVersion", ""),
             }
-        message = f"{step.target} changed {WRITE_TRIES} times while it was to be written"
+        message = f"could not update {step.target} after {WRITE_TRIES} write conflicts"
         return {"outcome": StepOutcome.REFUSED, "reason": "TargetBusy", "message": message}
 
-    async def _found(self, step: Step | StepRecord, *, resumed: bool = True) -> dict[str, object] | None:
-        """The record's new fields for a step whose change stands there already, else None."""
+    async def _find_applied(self, step: Step | StepRecord, *, resumed: bool = True) -> dict[str, object] | None:
+        """Return the record fields for a step that is already applied, otherwise None."""
         if step.verb is Verb.NONE:
             return {"outcome": StepOutcome.APPLIED, "reason": "Escalated"}
         return await already_written(self._cluster, step, resumed=resumed)
 
-    async def _still_wanted(self, incident: Incident) -> Incident:
-        """The Incident as it is now. Raises ``Overtaken`` when the attempt is not to be carried out any more."""
-        found = await gather.read_incident(self._cluster, str(incident.metadata.namespace), incident.metadata.name)
-        if found is not None and found.metadata.uid == incident.metadata.uid and found.status.phase is Phase.EXECUTING:
-            attempt = record.attempt_of(found)
+    async def _require_active_attempt(self, incident: Incident) -> Incident:
+        """Read the Incident again. Raises ``Overtaken`` if the attempt must no longer be executed."""
+        current = await gather.read_incident(self._cluster, str(incident.metadata.namespace), incident.metadata.name)
+        if (
+            current is not None
+            and current.metadata.uid == incident.metadata.uid
+            and current.status.phase is Phase.EXECUTING
+        ):
+            attempt = record.attempt_of(current)
             if attempt is not None and attempt.outcome is StepOutcome.INTENDED:
-                return found
+                return current
         raise Overtaken(incident.key)
 
 
@@ -151,8 +155,8 @@ _APPLIED = {"outcome": StepOutcome.APPLIED, "reason": "Applied"}
 
 
 def drift_of(target: Object) -> str:
-    """What to record when the target was installed by Helm: the next upgrade may revert the change."""
+    """Return a drift warning if Helm manages the target, since the next upgrade may revert the change."""
     owner = ownership_of(target)
     if owner.kind is not OwnershipKind.HELM:
         return ""
-    return f" (drift from {owner}: put it into the chart's values, or the next upgrade may revert it)"
+    return f" (drift from {owner}: add the change to the chart's values, or the next upgrade may revert it)"

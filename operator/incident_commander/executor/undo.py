@@ -1,4 +1,4 @@
-"""Take an attempt back from its recorded pre-image: last step first, only what still is ours."""
+"""Undo of an attempt from its pre-image, last step first, without overwriting later changes by other clients."""
 
 from __future__ import annotations
 
@@ -27,43 +27,43 @@ _log = structlog.get_logger(__name__)
 
 UNDO_TRIES = 5
 UNDO_PATIENCE = timedelta(minutes=5)
-"""How long after the measuring an undo by itself may still come: processes restart, and hand over."""
+"""How long after verification an automatic undo is still allowed, to cover restarts and leader changes."""
 
 
 async def take_back(cluster: Cluster, clock: Clock, incident: Incident) -> list[StepRecord]:
-    """Undo the last attempt of the Incident, if it stands, record what became of each step, and answer those.
+    """Undo the Incident's last attempt if it is still applied, and return the updated step records.
 
-    Phase RollingBack and the pre-image are the stored intent; whether it may be carried out is asked of a person's own
-    word and of our own record (``overdue``), not of the phase. Where more than one step is taken back it is recorded as
-    begun, so that half of it is never left. The deny list needs no second look: nothing on it could have been
-    written. Raises ``ClusterError`` when the API server does not answer usefully; what was done until then is found
-    again by reading.
+    The RollingBack phase and the pre-image are the stored intent. The phase alone does not authorise the undo: that
+    takes a user's request or a recent attempt (``overdue``). A multi-step undo is recorded as started so that it is
+    always completed. The deny list is not checked again, because nothing on it can have been written.
+
+    Raises ``ClusterError`` if an API request fails; progress is then rediscovered from the cluster.
     """
     attempts = incident.status.execution.attempts
     if not attempts or not stands(attempts[-1]):
         return []
     attempt, now = attempts[-1], clock.now()
-    late = overdue(incident, attempt, now)
+    refusal = overdue(incident, attempt, now)
     if attempt.outcome is StepOutcome.INTENDED:
-        attempt = await _found_out(cluster, attempt, now)
-    late = late or _left_to_people(incident, attempt)
-    if late and stands(attempt):
-        attempt = attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": late})
-    if late or not stands(attempt):
+        attempt = await _recover_outcomes(cluster, attempt, now)
+    refusal = refusal or _explain_claim_block(incident, attempt)
+    if refusal and stands(attempt):
+        attempt = attempt.model_copy(update={"reason": Reason.NOT_TAKEN_BACK.value, "message": refusal})
+    if refusal or not stands(attempt):
         if attempt != attempts[-1]:
             _log.warning(attempt.message, incident=incident.key, step="undo", reason=attempt.reason)
             await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
         return []
-    if attempt.outcome is not StepOutcome.UNDOING and len(_written(attempt)) > 1:
+    if attempt.outcome is not StepOutcome.UNDOING and len(_list_written_steps(attempt)) > 1:
         attempt = attempt.model_copy(update={"outcome": StepOutcome.UNDOING})
         try:
             incident = await journal.store(cluster, incident, record.with_attempt(incident.status.execution, attempt))
         except Conflict:
             return []
-    taken_back: list[StepRecord] = []
-    for index in reversed(_written(attempt)):
+    undo_records: list[StepRecord] = []
+    for index in reversed(_list_written_steps(attempt)):
         step = attempt.steps[index]
-        if rollback := _find_remaining_rollback(taken_back):
+        if rollback := _find_remaining_rollback(undo_records):
             outcome, reason, reverter = StepOutcome.UNDO_FAILED, rollback.reason, None
             message = f"left unchanged because the rollback of {rollback.target} could not be undone"
         else:
@@ -80,10 +80,10 @@ async def take_back(cluster: Cluster, clock: Clock, incident: Incident) -> list[
             reverted_by=reverter,
             finished_at=clock.now(),
         )
-        taken_back.append(attempt.steps[index])
+        undo_records.append(attempt.steps[index])
     attempt = _conclude(attempt, clock)
     await journal.store_outcome(cluster, incident, record.with_attempt(incident.status.execution, attempt))
-    return taken_back
+    return undo_records
 
 
 def _find_remaining_rollback(steps: list[StepRecord]) -> StepRecord | None:
@@ -93,10 +93,10 @@ def _find_remaining_rollback(steps: list[StepRecord]) -> StepRecord | None:
 
 
 def overdue(incident: Incident, attempt: Attempt, now: datetime) -> str:
-    """Why an undo that no person asks for is too late; empty when it may be carried out.
+    """Return why it is too late for an automatic undo, or an empty string if the undo is allowed.
 
-    An undo by itself belongs to the measuring, which lasts two windows at most (``verification.judge``). Later only a
-    person may ask for it: the phase alone could bring back every old fault at once. One that was begun is finished.
+    An automatic undo is part of verification, which lasts at most two windows. After that only a user can request one;
+    otherwise a forged phase could reintroduce every old fault. An undo in progress is always completed.
     """
     if incident.undo_asked(attempt) or attempt.outcome is StepOutcome.UNDOING:
         return ""
@@ -104,30 +104,30 @@ def overdue(incident: Incident, attempt: Attempt, now: datetime) -> str:
         return attempt.message
     plan = incident.status.plan
     certified = plan is not None and plan_digest(plan) == attempt.plan_digest
-    measured = plan.verification if plan is not None and certified else VerificationPlan()
-    ended = (attempt.finished_at or attempt.started_at) + timedelta(seconds=2 * measured.window_seconds)
-    if now <= ended + UNDO_PATIENCE:
+    verification = plan.verification if plan is not None and certified else VerificationPlan()
+    deadline = (attempt.finished_at or attempt.started_at) + timedelta(seconds=2 * verification.window_seconds)
+    if now <= deadline + UNDO_PATIENCE:
         return ""
     return (
-        f"what was written at {attempt.started_at:%Y-%m-%d %H:%M} UTC stands: the time to measure it and to undo it by"
-        f" itself ended at {ended:%H:%M}; kubectl incident undo {incident.metadata.name} takes it back"
+        f"the change made at {attempt.started_at:%Y-%m-%d %H:%M} UTC remains applied: the window for an automatic "
+        f"undo closed at {deadline:%H:%M}; to revert it, run kubectl incident undo {incident.metadata.name}"
     )
 
 
-def _left_to_people(incident: Incident, attempt: Attempt) -> str:
-    """Why what is done whole stays although nobody is late: somebody has taken the Incident over, and did not ask."""
+def _explain_claim_block(incident: Incident, attempt: Attempt) -> str:
+    """Return why a claim prevents the automatic undo of a fully applied attempt, or an empty string."""
     claim = incident.spec.claim
     if claim is None or attempt.outcome is not StepOutcome.APPLIED or incident.undo_asked(attempt):
         return ""
-    return f"{held_by(claim)}; kubectl incident undo {incident.metadata.name} takes back what was done"
+    return f"{held_by(claim)}; to revert the fix, run kubectl incident undo {incident.metadata.name}"
 
 
-async def _found_out(cluster: Cluster, attempt: Attempt, now: datetime) -> Attempt:
-    """The attempt with what became of steps whose outcome was never recorded: the executor was lost meanwhile."""
+async def _recover_outcomes(cluster: Cluster, attempt: Attempt, now: datetime) -> Attempt:
+    """Recover from the cluster the step outcomes that a crashed executor did not record."""
     for index, step in enumerate(attempt.steps):
         if step.outcome is not StepOutcome.INTENDED or step.verb is Verb.NONE:
             continue
-        message = f"{step.target} shows no write of ours after the intent, so there is nothing to take back"
+        message = f"the change was never applied to {step.target}, so there is nothing to undo"
         not_written = {"outcome": StepOutcome.REFUSED, "reason": "NotWritten", "message": message}
         values = await already_written(cluster, step) or not_written
         attempt = record.with_step(attempt, index, finished_at=now, **values)
@@ -135,22 +135,22 @@ async def _found_out(cluster: Cluster, attempt: Attempt, now: datetime) -> Attem
 
 
 async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> None:
-    """Record an undo that was asked for and made, and whose record was lost until everybody had given it up.
+    """Record an undo that succeeded but was not stored before the coordinator timed out.
 
-    No value of the target is changed: what people found there since is theirs to decide about.
+    The target's values are not changed, because the Incident has already been escalated.
     """
     attempt = incident.status.execution.attempts[-1]
-    for index in _written(attempt):
+    for index in _list_written_steps(attempt):
         step = attempt.steps[index]
         try:
-            found = await look(cluster, shows(step))
-            told = _undone(step, found)
+            current = await look(cluster, shows(step))
+            undo_result = _check_undone(step, current)
         except Refusal:
             return
-        if told is None:
+        if undo_result is None:
             return
-        reason, message, reverter = told
-        message += await hand_over(cluster, step, found)
+        reason, message, reverter = undo_result
+        message += await hand_over(cluster, step, current)
         attempt = record.with_step(
             attempt,
             index,
@@ -166,16 +166,16 @@ async def note_undone(cluster: Cluster, clock: Clock, incident: Incident) -> Non
 
 
 def stands(attempt: Attempt) -> bool:
-    """Whether something of the attempt may have been written and was not taken back."""
+    """Return True if any part of the attempt may have been written and has not been undone."""
     if attempt.outcome in (StepOutcome.APPLIED, StepOutcome.UNDOING, StepOutcome.INTENDED):
         return True
     return attempt.outcome is StepOutcome.FAILED and any(s.outcome is StepOutcome.APPLIED for s in attempt.steps)
 
 
-def _written(attempt: Attempt) -> list[int]:
-    """The steps, by place, that may have been written and were not taken back."""
-    over = (StepOutcome.UNDONE, StepOutcome.NO_OP, StepOutcome.REFUSED)
-    return [n for n, step in enumerate(attempt.steps) if step.outcome not in over and step.verb is not Verb.NONE]
+def _list_written_steps(attempt: Attempt) -> list[int]:
+    """Return the indexes of the steps that may have been written and have not been undone."""
+    not_applied = (StepOutcome.UNDONE, StepOutcome.NO_OP, StepOutcome.REFUSED)
+    return [n for n, step in enumerate(attempt.steps) if step.outcome not in not_applied and step.verb is not Verb.NONE]
 
 
 def _conclude(attempt: Attempt, clock: Clock) -> Attempt:
@@ -184,42 +184,47 @@ def _conclude(attempt: Attempt, clock: Clock) -> Attempt:
         message = "; ".join(f"{s.target}: {s.message}" for s in failed)
         return record.finish(attempt, StepOutcome.UNDO_FAILED, failed[0].reason, message, clock.now())
     undone = [s for s in attempt.steps if s.outcome is StepOutcome.UNDONE]
-    message = "; ".join(f"{s.target}: {s.message}" for s in undone) or "there was nothing to take back"
+    message = "; ".join(f"{s.target}: {s.message}" for s in undone) or "there was nothing to undo"
     return record.finish(attempt, StepOutcome.UNDONE, "Undone", message, clock.now())
 
 
-def _undone(step: StepRecord, found: Object | None, before_us: bool = False) -> tuple[str, str, str | None] | None:
-    """As ``is_undone``, and whether somebody did it by hand. ``before_us``: it was so before the undo was asked for.
+def _check_undone(
+    step: StepRecord, current: Object | None, reverted_earlier: bool = False
+) -> tuple[str, str, str | None] | None:
+    """Return the reason, message and external reverter (if any) of a step that is undone, otherwise None.
 
-    Who removes a field, as ``kubectl uncordon`` does, leaves no name behind.
+    ``reverted_earlier`` means that verification saw the revert before the undo was requested. This is needed because a
+    client that removes a field, as ``kubectl uncordon`` does, leaves no entry in managedFields.
     """
-    told = is_undone(step, found)
-    if told is None:
+    undo_result = is_undone(step, current)
+    if undo_result is None:
         return None
-    if found is None or step.verb is not Verb.PATCH or not is_target(step, found):
-        return *told, None
-    nameless = before_us and not last_writer(found, [operation.path for operation in step.operations])[0]
-    writer = changed_back_by(step, found)
-    if writer is None and not nameless:
-        return *told, None
-    reverter = writer.manager[:256] if writer is not None else "somebody"
-    return Reason.CHANGED_BACK, f"{writer or reverter} had changed it back", reverter
+    if current is None or step.verb is not Verb.PATCH or not is_target(step, current):
+        return *undo_result, None
+    anonymous = reverted_earlier and not last_writer(current, [operation.path for operation in step.operations])[0]
+    writer = changed_back_by(step, current)
+    if writer is None and not anonymous:
+        return *undo_result, None
+    reverter = writer.manager[:256] if writer is not None else "another client"
+    return Reason.CHANGED_BACK, f"{writer or reverter} reverted the change", reverter
 
 
-async def _undo_step(cluster: Cluster, step: StepRecord, before_us: bool) -> tuple[StepOutcome, str, str, str | None]:
+async def _undo_step(
+    cluster: Cluster, step: StepRecord, reverted_earlier: bool
+) -> tuple[StepOutcome, str, str, str | None]:
     try:
-        at = shows(step)
+        ref = shows(step)
         for _ in range(UNDO_TRIES):
-            found = await look(cluster, at)
-            if (told := _undone(step, found, before_us)) is not None:
-                reason, message, reverter = told
-                return StepOutcome.UNDONE, reason, message + await hand_over(cluster, step, found), reverter
+            current = await look(cluster, ref)
+            if (undo_result := _check_undone(step, current, reverted_earlier)) is not None:
+                reason, message, reverter = undo_result
+                return StepOutcome.UNDONE, reason, message + await hand_over(cluster, step, current), reverter
             try:
-                await send(cluster, to_undo(step, found), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
+                await send(cluster, to_undo(step, current), dry_run=False, field_manager=FIELD_MANAGER_EXECUTOR)
             except (Conflict, NotFound, AlreadyExists):
                 continue
     except Refusal as refusal:
         return StepOutcome.UNDO_FAILED, refusal.reason, str(refusal), None
     except (Invalid, Forbidden) as error:
         return StepOutcome.UNDO_FAILED, error.reason, str(error), None
-    return StepOutcome.UNDO_FAILED, "TargetBusy", f"it changed {UNDO_TRIES} times while it was to be undone", None
+    return StepOutcome.UNDO_FAILED, "TargetBusy", f"undo failed after {UNDO_TRIES} write conflicts", None

@@ -1,4 +1,4 @@
-"""One write to one object: dry-run first, then the same request for good."""
+"""A single write to one object. The dry run and the real write use the same request."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from incident_commander.ports import Cluster, Object
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """The object right after the write; zero and empty when it was deleted."""
+    """The object's version after a write. The fields are empty after a deletion."""
 
     generation: int | None = None
     resource_version: str = ""
@@ -26,7 +26,7 @@ class Written:
 
 
 async def write(cluster: Cluster, step: Step, current: Object, *, dry_run: bool) -> Written:
-    """Ask the API server to make the step's change to ``current`` and to no later version of it.
+    """Apply a step to exactly the version of the object in ``current``.
 
     Raises ``Conflict`` when the object changed since ``current`` was read, ``Refusal`` (``DisruptionBudgetSpent``,
     ``NameTaken``), and other ``ClusterError``.
@@ -36,37 +36,37 @@ async def write(cluster: Cluster, step: Step, current: Object, *, dry_run: bool)
     except DisruptionRefused as error:
         raise Refusal("DisruptionBudgetSpent", f"{step.target} may not be evicted now: {error}") from error
     except AlreadyExists as error:
-        raise Refusal("NameTaken", f"{shows(step)} exists already and is not of this plan: {error}") from error
-    return replace(_written(result), warning="" if dry_run else await hand_over(cluster, step, result))
+        raise Refusal("NameTaken", f"{shows(step)} already exists and was not created by this plan: {error}") from error
+    return replace(_parse_write_result(result), warning="" if dry_run else await hand_over(cluster, step, result))
 
 
 async def already_written(
     cluster: Cluster, step: Step | StepRecord, *, resumed: bool = True
 ) -> dict[str, object] | None:
-    """What to record of a step that was carried out already; None: it was not, as far as can be told.
+    """Return the record fields for a step that was already executed, or None if there is no evidence of that.
 
-    Only what is proven to be our own write is claimed: somebody may have made the same change at the same moment. Of
-    an object that is gone nothing tells who deleted it: after a restart it may have been us (``resumed``).
+    A write must be attributable to the executor, since another client may have made the same change. A deletion cannot
+    be attributed, so it is assumed to be the executor's only after a restart (``resumed``).
     """
-    found = await look(cluster, shows(step))
-    if is_ours(step, found):
-        generation = _written(found or {}).generation if is_done(step, found) else None
+    current = await look(cluster, shows(step))
+    if is_ours(step, current):
+        generation = _parse_write_result(current or {}).generation if is_done(step, current) else None
         summary = step.summary if isinstance(step, Step) else step.message
-        message = summary + await hand_over(cluster, step, found)
+        message = summary + await hand_over(cluster, step, current)
         return {
             "outcome": StepOutcome.APPLIED,
             "reason": "Applied",
             "message": message[:1024],
             "result_generation": generation,
         }
-    if step.verb in (Verb.PATCH, Verb.CREATE) or not is_done(step, found):
+    if step.verb in (Verb.PATCH, Verb.CREATE) or not is_done(step, current):
         return None
     if resumed:
-        message = f"{step.target} is gone; whether by this or by somebody else is not known"
+        message = f"{step.target} was deleted, either by this attempt or by another client"
         return {"outcome": StepOutcome.APPLIED, "reason": Reason.FOUND_DONE, "message": message}
-    return {"outcome": StepOutcome.NO_OP, "reason": "GoneAlready", "message": f"{step.target} was gone before"}
+    return {"outcome": StepOutcome.NO_OP, "reason": "GoneAlready", "message": f"{step.target} was already deleted"}
 
 
-def _written(result: Object) -> Written:
+def _parse_write_result(result: Object) -> Written:
     meta = result.get("metadata", {})
     return Written(meta.get("generation"), meta.get("resourceVersion", ""))

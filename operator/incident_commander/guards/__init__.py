@@ -1,4 +1,4 @@
-"""What must hold immediately before every write, one guard a file. Pure but for ``gather``, which reads for them.
+"""Safety checks that run immediately before every write, one guard per file. Only ``gather`` performs I/O.
 
-For the executor, and for those who want to know in advance: coordinator, agents, ``doctor``.
+The executor enforces them. The coordinator, the agents and ``doctor`` evaluate them in advance.
 """

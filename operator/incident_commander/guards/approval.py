@@ -10,9 +10,12 @@ from incident_commander.planning.intent import find_step_conflict
 
 
 def approved(given: GuardInput) -> GuardVerdict:
-    """Who approved is proven by admission (``spec.approval.approver`` equals the request's user)."""
+    """Require a valid approval if the policy or the plan calls for one.
+
+    Admission control guarantees that ``spec.approval.approver`` is the user who made the request.
+    """
     if given.policy is None:
-        return deny("NoPolicy", "no policy says whether an approval is needed")
+        return deny("NoPolicy", "no RemediationPolicy matches the target, so the plan cannot be approved")
     situation = Situation(given.target, given.related, versions=given.versions)
     reason = given.plan.approval_reason or find_step_conflict(given.step, situation, given.policy, given.plan.issued_at)
     if given.policy.spec.mode is Mode.AUTO and reason is None:
@@ -26,7 +29,9 @@ def approved(given: GuardInput) -> GuardVerdict:
     if approval.decision != "Approve":
         return deny("RejectedByPerson", f"{approval.approver} rejected the plan")
     if state is None or state.plan_digest != digest or state.expires_at is None:
-        return deny("ApprovalNotAsked", "status.approval does not show that this plan was up for approval")
+        return deny("ApprovalNotAsked", "status.approval has no approval request for this plan")
     if given.now > state.expires_at:
-        return deny("ApprovalExpired", f"the approval expired at {state.expires_at:%H:%M:%S} UTC; nothing is done")
+        return deny(
+            "ApprovalExpired", f"the approval expired at {state.expires_at:%H:%M:%S} UTC; the plan will not run"
+        )
     return allow("Approved", f"by {approval.approver}")

@@ -1,4 +1,4 @@
-"""The little that guards ask of past attempts: taken from an Incident, and kept when that is gone. Pure."""
+"""Compact records of past attempts, which guards need even after the Incident is deleted. Pure."""
 
 from __future__ import annotations
 
@@ -21,48 +21,51 @@ from incident_commander.intake.naming import target_hash
 from incident_commander.ports import Object
 
 MOST_BYTES = 900_000
-"""Of a summary: a ConfigMap holds 1 MiB (kubernetes.io, "ConfigMaps"). That is some 1,300 attempts."""
-_OF_ALL_TARGETS = timedelta(days=1)
-"""Longer than the budget and the circuit breaker look back, which count attempts whatever they were about."""
-_BETWEEN = ",\n"
-_ATTEMPT = ("id", "round", "planDigest", "runbook", "startedAt", "finishedAt", "outcome", "fingerprints")
-_STEP = ("name", "action", "target", "verb", "outcome", "finishedAt")
+"""Maximum size of the serialised history, about 1,300 attempts. A ConfigMap holds 1 MiB."""
+_CLUSTER_WIDE_WINDOW = timedelta(days=1)
+"""Longer than the windows of the hourly budget and the circuit breaker, which count attempts across all targets."""
+_SEPARATOR = ",\n"
+_ATTEMPT_KEYS = ("id", "round", "planDigest", "runbook", "startedAt", "finishedAt", "outcome", "fingerprints")
+_STEP_KEYS = ("name", "action", "target", "verb", "outcome", "finishedAt")
 
 
 def in_short(attempt: Mapping[str, Any]) -> Attempt:
-    """An attempt (as JSON) without what was written. Raises ``ValueError`` where it cannot be understood."""
-    steps = [{key: step[key] for key in _STEP if key in step} for step in attempt.get("steps") or []]
-    return Attempt.model_validate({key: attempt[key] for key in _ATTEMPT if key in attempt} | {"steps": steps})
+    """Parse an attempt's JSON, dropping the written values. Raises ``ValueError`` if it is invalid."""
+    steps = [{key: step[key] for key in _STEP_KEYS if key in step} for step in attempt.get("steps") or []]
+    return Attempt.model_validate({key: attempt[key] for key in _ATTEMPT_KEYS if key in attempt} | {"steps": steps})
 
 
 def past_attempts(incident: Object) -> tuple[list[PastAttempt], str]:
-    """Those that an Incident (as JSON) records, and what could not be understood of it (empty: nothing).
+    """Return the attempts in an Incident's JSON, and a parse error or an empty string.
 
-    What a newer version wrote stops no other Incident: a phase that is not known holds no lock.
+    An unknown phase is treated as terminal, so that an Incident written by a newer version cannot block others.
     """
     status = fields.mapping(incident, "status")
-    where = f"{fields.namespace(incident)}/{fields.name(incident)}"
+    incident_key = f"{fields.namespace(incident)}/{fields.name(incident)}"
     phase, undo = fields.text(status, "phase") or Phase.PENDING.value, fields.mapping(incident, "spec", "undo")
-    known = phase in list(Phase)
-    trouble = "" if known else f"phase {phase} is not known"
-    found = []
+    is_known_phase = phase in list(Phase)
+    problem = "" if is_known_phase else f"phase {phase} is not known"
+    attempts = []
     for recorded in fields.mapping(status, "execution").get("attempts") or []:
         try:
             attempt = in_short(recorded)
         except (ValueError, TypeError, AttributeError) as error:  # pydantic's errors are ValueErrors, too
-            trouble = str(error)
+            problem = str(error)
             continue
-        taken_back = attempt.outcome in (StepOutcome.UNDONE, StepOutcome.UNDO_FAILED)
-        asked = taken_back and undo.get("planDigest") == attempt.plan_digest
-        by = fields.text(undo, "requester") if asked else by_hand(recorded)
-        ended = not known or Phase(phase).terminal
+        undone = attempt.outcome in (StepOutcome.UNDONE, StepOutcome.UNDO_FAILED)
+        requested = undone and undo.get("planDigest") == attempt.plan_digest
+        undone_by = fields.text(undo, "requester") if requested else by_hand(recorded)
+        terminal = not is_known_phase or Phase(phase).terminal
         uid, before = fields.text(incident, "metadata", "uid"), digests(fields.items(recorded, "steps"))
-        found.append(PastAttempt(uid, where, ended, attempt, by, before))
-    return found, trouble
+        attempts.append(PastAttempt(uid, incident_key, terminal, attempt, undone_by, before))
+    return attempts, problem
 
 
 def matters(past: PastAttempt, now: datetime) -> bool:
-    """Whether a guard may still ask for it: the loop guard for a week, for what stands longer. An undo is for good."""
+    """Return True if a guard may still need the attempt.
+
+    Attempts are retained for the loop guard's window, longer if still applied, and permanently if a user undid them.
+    """
     if not past.terminal or past.undone_by:
         return True
     window = REMEMBERED if past.before and past.attempt.outcome is StepOutcome.APPLIED else loop.WINDOW
@@ -70,26 +73,26 @@ def matters(past: PastAttempt, now: datetime) -> bool:
 
 
 def filed_under(target: TargetRef, operator_namespace: str) -> tuple[str, str]:
-    """Where the Incidents about an object are found: their namespace, and the value of their target's label."""
+    """Return the namespace and the target hash label that locate the Incidents about an object."""
     return target.namespace or operator_namespace, target_hash(target)
 
 
 def can_be_looked_up(incident: Object, past: PastAttempt, operator_namespace: str, now: datetime) -> bool:
-    """Whether guards ask for that attempt of an Incident (as JSON) only about what it is filed under."""
-    place = fields.namespace(incident), fields.text(incident, "metadata", "labels", LABEL_TARGET_HASH)
+    """Return True if guards need the attempt only for its Incident's target, so a label query will find it."""
+    location = fields.namespace(incident), fields.text(incident, "metadata", "labels", LABEL_TARGET_HASH)
     written = [step.target for step in past.attempt.steps if step.verb is not Verb.NONE]
-    long_ago = now - last_moment(past.attempt) > _OF_ALL_TARGETS
-    return long_ago and {filed_under(target, operator_namespace) for target in written} == {place}
+    long_ago = now - last_moment(past.attempt) > _CLUSTER_WIDE_WINDOW
+    return long_ago and {filed_under(target, operator_namespace) for target in written} == {location}
 
 
 def to_text(history: Iterable[PastAttempt], now: datetime) -> str:
-    """All that matters, as JSON with one attempt a line. At the bound the oldest that are over make room."""
-    kept = sorted(
+    """Serialise the relevant attempts as JSON, one per line. At the size limit, drop the oldest finished ones."""
+    relevant = sorted(
         (p for p in history if matters(p, now)),
         key=lambda p: (p.terminal and not p.undone_by, now - last_moment(p.attempt)),
     )
     lines, size = [], 0
-    for past in kept:
+    for past in relevant:
         record = {
             "incident": past.incident,
             "uid": past.incident_uid,
@@ -103,23 +106,23 @@ def to_text(history: Iterable[PastAttempt], now: datetime) -> str:
         if size > MOST_BYTES:
             break
         lines.append(line)
-    return "[" + _BETWEEN.join(lines) + "]"
+    return "[" + _SEPARATOR.join(lines) + "]"
 
 
 def from_text(text: str) -> list[PastAttempt]:
-    """What ``to_text`` wrote; what cannot be understood is left out. Raises ``ValueError`` when it is no list."""
+    """Parse the output of ``to_text``, skipping invalid entries. Raises ``ValueError`` if it is not a list."""
     if not text.lstrip().startswith("["):
-        raise ValueError("it is no list of attempts")
+        raise ValueError("expected a JSON list of attempts")
     try:
-        found = [_of_line(line) for line in text[1:-1].split(_BETWEEN)]
-    except json.JSONDecodeError:  # it is empty, or somebody laid it out otherwise
-        found = [_of_line(json.dumps(record)) for record in json.loads(text)]
-    return [past for past in found if past is not None]
+        attempts = [_parse_line(line) for line in text[1:-1].split(_SEPARATOR)]
+    except json.JSONDecodeError:  # The list is empty or was reformatted.
+        attempts = [_parse_line(json.dumps(record)) for record in json.loads(text)]
+    return [past for past in attempts if past is not None]
 
 
 @lru_cache(2048)
-def _of_line(line: str) -> PastAttempt | None:
-    """Each voter reads all lines for each vote, and few of them are new."""
+def _parse_line(line: str) -> PastAttempt | None:
+    """Parse one entry, or return None if it is invalid. Cached, because voters read all entries for every vote."""
     record = json.loads(line)
     try:
         by = str(record.get("undoneBy") or "")

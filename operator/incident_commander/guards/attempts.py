@@ -8,11 +8,12 @@ from incident_commander.guards.past_attempts import of_incident
 
 
 def attempts_left(given: GuardInput) -> GuardVerdict:
-    """Every recorded attempt counts: also those that did nothing, were refused, or came to no conclusion."""
+    """Enforce ``spec.limits.maxAttempts``, counting no-op, refused and inconclusive attempts too."""
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_attempts
     made = len(of_incident(given))
     if made < limit:
         return allow("AttemptsLeft", f"attempt {made + 1} of {limit}")
     return deny(
-        "AttemptsExhausted", f"{made} of {limit} attempts were made (spec.limits.maxAttempts); people take over"
+        "AttemptsExhausted",
+        f"{made} of {limit} attempts were made (spec.limits.maxAttempts); manual action is required",
     )

@@ -14,7 +14,10 @@ from incident_commander.planning.policy import mode_of
 
 
 def check_blast_radius(given: GuardInput) -> GuardVerdict:
-    """A reader or a pending edit that appears after the vote or the approval requires a new plan."""
+    """Deny a step whose blast radius has grown, loses data or includes a workload with a stricter policy.
+
+    A reader or a pending edit that appears after the vote or the approval requires a new plan.
+    """
     recorded = given.plan.blast_radius
     if recorded is not None and (added := find_unrecorded(recorded, summarize_impacts(given.plan, [given.impact]))):
         return deny(Reason.PLAN_STALE, f"the plan's blast radius has grown: it now includes {added[0]}")

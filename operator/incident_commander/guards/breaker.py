@@ -11,11 +11,13 @@ from incident_commander.guards.guard import Breaker, GuardInput, GuardVerdict, a
 
 
 def breaker_closed(given: GuardInput) -> GuardVerdict:
-    """Waiting does not help: a person looks at what went wrong and closes it."""
+    """Deny the step if a circuit breaker is tripped. There is no retry time, because resets are manual."""
     if given.breaker.tripped:
         # The Incidents that tripped it belong to other namespaces, so their names are dropped.
-        why = strip_incident_names(given.breaker.reason) or "no reason was recorded"
-        return deny("BreakerTripped", f"the circuit breaker is open ({why}); nothing is done until a person closes it")
+        reason = strip_incident_names(given.breaker.reason) or "no reason was recorded"
+        return deny(
+            "BreakerTripped", f"the circuit breaker is open ({reason}); to resume, run `kubectl incident breaker reset`"
+        )
     for namespace in list_tripped_namespaces(given.breaker):
         if namespace in (given.incident.metadata.namespace, given.step.target.namespace):
             reset = f"kubectl incident breaker reset -n {namespace}"
@@ -25,7 +27,7 @@ def breaker_closed(given: GuardInput) -> GuardVerdict:
 
 def list_tripped_namespaces(breaker: Breaker) -> list[str]:
     """Return the sorted names of the namespaces whose own breaker is tripped."""
-    return sorted(name for name, own in breaker.namespaces.items() if own.tripped)
+    return sorted(name for name, state in breaker.namespaces.items() if state.tripped)
 
 
 def scope_key(key: str, scope: str | None) -> str:

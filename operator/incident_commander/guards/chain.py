@@ -1,4 +1,4 @@
-"""The chain: every guard, in order. All are asked and recorded; the first denial is the reason."""
+"""The ordered guard chain. Every guard is evaluated and recorded; the first denial is reported."""
 
 from __future__ import annotations
 
@@ -52,38 +52,38 @@ CHAIN: tuple[tuple[str, Guard], ...] = (
     ("claim", unclaimed),
     ("approval", approved),
 )
-"""Name and guard. What holds for good comes before what passes with time."""
+"""The guards by name. Permanent denials come before temporary ones."""
 
 
 PASSING = frozenset(
     {Reason.FREEZE_WINDOW, Reason.COOLDOWN, Reason.TARGET_LOCKED, Reason.TOO_MANY_AT_ONCE, Reason.HOURLY_BUDGET_SPENT}
 )
-"""Reasons that time alone takes away: they say nothing against the plan itself."""
+"""Denial reasons that expire with time and do not indicate a problem with the plan."""
 BEFORE_APPROVAL: tuple[tuple[str, Guard], ...] = tuple(
     entry for entry in CHAIN if entry[1] not in (approved, unclaimed)
 )
-"""What can be asked of a plan that nobody has voted on yet: all but what a person says about this one."""
+"""The guards that can be evaluated before the vote: all except approval and claim."""
 
 
-_OF_AN_UNDO = frozenset({enabled, opted_in, in_scope, not_denied, policy_allows, unlocked})
-"""The others look at what our own change may have brought about, which must not keep it from being taken back."""
+_UNDO_GUARDS = frozenset({enabled, opted_in, in_scope, not_denied, policy_allows, unlocked})
+"""The guards that apply to an undo. The others could be triggered by the change that is being undone."""
 
 
 def evaluate(given: GuardInput, guards: Sequence[tuple[str, Guard]] = CHAIN) -> list[GuardVerdict]:
-    """Ask every guard. A step that writes nothing (Escalate) is not held up by any."""
+    """Evaluate every guard. A step that writes nothing (Escalate) is always allowed."""
     if given.step.verb is Verb.NONE:
         return [GuardVerdict(allowed=True, reason="NothingWritten", guard="nothing-written")]
-    passed = () if not given.undoing else {guard for _, guard in guards} - _OF_AN_UNDO
-    return [replace(allow("Undoing") if guard in passed else guard(given), guard=name) for name, guard in guards]
+    skipped = () if not given.undoing else {guard for _, guard in guards} - _UNDO_GUARDS
+    return [replace(allow("Undoing") if guard in skipped else guard(given), guard=name) for name, guard in guards]
 
 
 def first_denial(verdicts: Sequence[GuardVerdict]) -> GuardVerdict | None:
-    """The reason for not acting, or None when all guards allow it."""
+    """Return the first denial, or None if all guards allow the step."""
     return next((v for v in verdicts if not v.allowed), None)
 
 
 def waiting_until(verdicts: Sequence[GuardVerdict]) -> datetime | None:
-    """When it is worth asking again: None unless every denial passes with time alone."""
+    """Return the time to retry, or None unless every denial is temporary."""
     times = [v.retry_at for v in verdicts if not v.allowed]
     known = [t for t in times if t is not None]
     return max(known) if known and len(known) == len(times) else None

@@ -12,34 +12,39 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, deny
 from incident_commander.guards.past_attempts import target_uids
 
-_LOOK_AGAIN = timedelta(minutes=1)
-"""Nobody knows when it is handed back; the coordinator puts the plan aside within seconds."""
+_RETRY_INTERVAL = timedelta(minutes=1)
+"""Retry interval. A claim has no expiry, and the coordinator suspends the plan within seconds."""
 
 
 def unclaimed(given: GuardInput) -> GuardVerdict:
-    """Who took it over is proven by admission (``spec.claim.by`` equals the request's user)."""
-    claim, again = given.incident.spec.claim, given.now + _LOOK_AGAIN
+    """Deny the step while a user has claimed this Incident or one about an affected object.
+
+    Admission control guarantees that ``spec.claim.by`` is the user who made the request.
+    """
+    claim, retry_at = given.incident.spec.claim, given.now + _RETRY_INTERVAL
     if claim is not None:
-        return deny(Reason.CLAIMED, held_by(claim), retry_at=again)
+        return deny(Reason.CLAIMED, held_by(claim), retry_at=retry_at)
     affected = [given.target, *given.impact.replaced_pods]
     affected += [obj for dependant in given.impact.dependants for obj in (dependant.workload, *dependant.pods)]
     uids = target_uids(given) | {
         key for obj in affected for key in (fields.text(obj, "metadata", "uid"), reference(obj))
     }
-    own = given.incident.metadata.uid
-    other = next((t for t in given.taken_over if t.incident_uid != own and t.about & uids), None)
+    incident_uid = given.incident.metadata.uid
+    other = next((t for t in given.taken_over if t.incident_uid != incident_uid and t.about & uids), None)
     if other is None:
         return allow("NotClaimed")
-    about = f"{other.claim.by} has taken over Incident {other.incident}, which a change of {given.step.target} affects"
-    return deny(Reason.CLAIMED, f"{about}: nothing is changed there until it is handed back", retry_at=again)
+    conflict = (
+        f"{other.claim.by} has claimed Incident {other.incident}, which changing {given.step.target} would affect"
+    )
+    return deny(Reason.CLAIMED, f"{conflict}; remediation is paused until the claim is released", retry_at=retry_at)
 
 
 def require_unclaimed(claim: Claim | None) -> None:
-    """Raises ``Refusal`` where somebody has taken it over."""
+    """Raise ``Refusal`` if the Incident is claimed."""
     if claim is not None:
         raise Refusal(Reason.CLAIMED, held_by(claim))
 
 
 def held_by(claim: Claim) -> str:
-    """In the words that people read everywhere."""
-    return f"{claim.by} has taken it over, and nothing is changed until it is handed back"
+    """Return the standard status message for a claimed Incident."""
+    return f"{claim.by} has claimed this Incident; remediation is paused until the claim is released"

@@ -1,4 +1,4 @@
-"""A limited number of attempts that are carried out at a time, in the whole cluster."""
+"""A cluster-wide limit on concurrent attempts."""
 
 # The limits of all guards, with their defaults, are in api/policy.py.
 from __future__ import annotations
@@ -14,18 +14,18 @@ LOOK_AGAIN = timedelta(seconds=30)
 
 
 def slot_free(given: GuardInput) -> GuardVerdict:
-    """``spec.limits.maxConcurrent`` over all Incidents, whatever policy they are under.
+    """Enforce ``spec.limits.maxConcurrent`` across all Incidents, regardless of their policy.
 
-    What is only being measured holds up nobody but who wants the same target (guard ``target-lock``).
+    An attempt under verification uses no slot. It only locks its own target (guard ``target-lock``).
     """
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_concurrent
     uid = given.incident.metadata.uid
     busy = sorted({p.incident for p in others(given) if being_written(p) and p.incident_uid != uid})
     if len(busy) < limit:
-        return allow("SlotFree", f"{len(busy)} of {limit} being carried out")
+        return allow("SlotFree", f"{len(busy)} of {limit} slots in use")
     return deny(
         Reason.TOO_MANY_AT_ONCE,
-        f"{len(busy)} other fixes are being carried out, {limit} allowed (spec.limits.maxConcurrent):"
+        f"{len(busy)} other fixes are running and the limit is {limit} (spec.limits.maxConcurrent):"
         f" {', '.join(busy[:3])}",
         retry_at=given.now + LOOK_AGAIN,
     )

@@ -11,7 +11,7 @@ from incident_commander.guards.past_attempts import last_moment, others, target_
 
 
 def cooled_down(given: GuardInput) -> GuardVerdict:
-    """``spec.limits.cooldownSeconds`` since the last write to the object, by any Incident."""
+    """Require ``spec.limits.cooldownSeconds`` to have passed since any Incident last wrote to the object."""
     limits = given.policy.spec.limits if given.policy is not None else Limits()
     uids = target_uids(given)
     times = [last_moment(p.attempt) for p in others(given) if touches(p.attempt, uids) and wrote(p.attempt)]

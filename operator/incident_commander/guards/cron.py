@@ -1,8 +1,9 @@
-"""Five-field cron, as far as freeze windows need it: does a minute match?
+"""Five-field cron matching for freeze windows.
 
-Own code, because a freeze window asks the opposite of what cron libraries answer (not "when next" but "did it
-start within the last hours, in that time zone, across a change of the clocks"), and that is a small question.
-Syntax: ``crontab(5)``: lists, ranges, steps, names of months and days, 0 and 7 for Sunday.
+Cron libraries compute the next run. A freeze window needs the latest start within a period, in a given time zone and
+across daylight saving changes.
+
+The syntax follows ``crontab(5)``: lists, ranges, steps, month and day names, and 0 or 7 for Sunday.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ _MINUTE = timedelta(minutes=1)
 
 @dataclass(frozen=True, slots=True)
 class Schedule:
-    """The minutes at which something starts."""
+    """A parsed cron expression."""
 
     minutes: frozenset[int]
     hours: frozenset[int]
@@ -35,10 +36,10 @@ class Schedule:
     weekdays: frozenset[int]
     """0 is Sunday."""
     either_day: bool
-    """Both day fields are restricted: then one of them matching is enough."""
+    """True if both day fields are restricted, in which case either may match."""
 
     def matches(self, local: datetime) -> bool:
-        """Whether this wall-clock minute is one of them."""
+        """Return True if the schedule includes this wall-clock minute."""
         if local.minute not in self.minutes or local.hour not in self.hours or local.month not in self.months:
             return False
         day, weekday = local.day in self.days, local.isoweekday() % 7 in self.weekdays
@@ -46,27 +47,26 @@ class Schedule:
 
 
 def parse(text: str) -> Schedule:
-    """Raises ``ValueError`` that names the field and what is allowed in it."""
+    """Parse a cron expression. Raises ``ValueError`` with the invalid field and its allowed values."""
     fields = _MACROS.get(text.strip().lower(), text).split()
     if len(fields) != 5:
         raise ValueError(f"{text!r} has {len(fields)} fields; cron has five: minute hour day month weekday")
     minute, hour, day, month, weekday = fields
-    weekdays = _field("weekday", weekday, 0, 7, _DAYS, 0)
+    weekdays = _parse_field("weekday", weekday, 0, 7, _DAYS, 0)
     return Schedule(
-        minutes=_field("minute", minute, 0, 59),
-        hours=_field("hour", hour, 0, 23),
-        days=_field("day", day, 1, 31),
-        months=_field("month", month, 1, 12, _MONTHS, 1),
+        minutes=_parse_field("minute", minute, 0, 59),
+        hours=_parse_field("hour", hour, 0, 23),
+        days=_parse_field("day", day, 1, 31),
+        months=_parse_field("month", month, 1, 12, _MONTHS, 1),
         weekdays=frozenset(d % 7 for d in weekdays),
         either_day=not day.startswith("*") and not weekday.startswith("*"),
     )
 
 
 def latest_start(schedule: Schedule, zone: tzinfo, now: datetime, within: timedelta) -> datetime | None:
-    """The latest start in ``(now - within, now]``, or None.
+    """Return the latest start in ``(now - within, now]``, or None.
 
-    A wall-clock minute that the clocks skip counts as starting when they skip it; one that comes twice
-    starts twice.
+    A minute skipped by daylight saving starts at the clock change. A repeated minute starts twice.
     """
     moment = now.replace(second=0, microsecond=0)
     while now - moment < within:
@@ -79,25 +79,27 @@ def latest_start(schedule: Schedule, zone: tzinfo, now: datetime, within: timede
     return None
 
 
-def _field(name: str, text: str, low: int, high: int, names: tuple[str, ...] = (), first: int = 0) -> frozenset[int]:
-    found: set[int] = set()
+def _parse_field(
+    name: str, text: str, low: int, high: int, names: tuple[str, ...] = (), first: int = 0
+) -> frozenset[int]:
+    values: set[int] = set()
     for part in text.split(","):
         span, _, step_text = part.partition("/")
-        step = _number(name, step_text, 1, high) if "/" in part else 1
+        step = _parse_number(name, step_text, 1, high) if "/" in part else 1
         if span == "*":
             start, end = low, high
         else:
-            one, dash, other = span.partition("-")
-            start = _number(name, one, low, high, names, first)
-            alone = high if "/" in part else start
-            end = _number(name, other, low, high, names, first) if dash else alone
+            start_text, dash, end_text = span.partition("-")
+            start = _parse_number(name, start_text, low, high, names, first)
+            default_end = high if "/" in part else start
+            end = _parse_number(name, end_text, low, high, names, first) if dash else default_end
         if start > end:
             raise ValueError(f"{name} {part!r} runs backwards")
-        found.update(range(start, end + 1, step))
-    return frozenset(found)
+        values.update(range(start, end + 1, step))
+    return frozenset(values)
 
 
-def _number(name: str, text: str, low: int, high: int, names: tuple[str, ...] = (), first: int = 0) -> int:
+def _parse_number(name: str, text: str, low: int, high: int, names: tuple[str, ...] = (), first: int = 0) -> int:
     if text.lower() in names:
         return names.index(text.lower()) + first
     if text.isascii() and text.isdigit() and len(text) <= 2 and low <= int(text) <= high:

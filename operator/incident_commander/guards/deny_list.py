@@ -1,4 +1,4 @@
-"""What is never touched, whatever RBAC or a policy says."""
+"""Objects that are never modified, regardless of RBAC and policies."""
 
 from __future__ import annotations
 
@@ -35,41 +35,43 @@ GROUPS = frozenset(
     }
 )
 SYSTEM_NAMESPACES = frozenset({"kube-system", "kube-public", "kube-node-lease"})
-"""Allowed only where the policy names them literally (a glob does not count). Admission refuses the executor there all
-the same (``executor-not-here``), unless the installation opens them."""
+"""Allowed only if the policy lists them by name, not by glob.
+
+The admission policy ``executor-not-here`` also blocks the executor there unless the installation enables them.
+"""
 _PART_OF = "app.kubernetes.io/part-of"
-_OWN = "incident-commander"
+_OPERATOR_NAME = "incident-commander"
 _NODE_ACTIONS = frozenset({ActionName.CORDON_NODE, ActionName.UNCORDON_NODE, ActionName.DRAIN_NODE})
 
 
 def not_denied(given: GuardInput) -> GuardVerdict:
-    """Judges both the object as it was read and what the step claims to act on."""
+    """Check both the live object and the step's declared target against the deny list."""
     claimed, target = given.step.target, given.target
-    for api_version, kind in ((claimed.api_version, claimed.kind), _type_of(given)):
+    for api_version, kind in ((claimed.api_version, claimed.kind), _get_target_type(given)):
         group = api_version.split("/", 1)[0] if "/" in api_version else ""
         if kind in KINDS or group in GROUPS:
-            return deny("DeniedKind", f"{kind} is never touched by remediation; change {reference(target)} by hand")
+            return deny("DeniedKind", f"{kind} is never modified automatically; change {reference(target)} manually")
         if kind == "Node" and given.step.action not in _NODE_ACTIONS:
             return deny("DeniedKind", f"a Node may be cordoned, uncordoned or drained, not {given.step.action}")
     for namespace in {claimed.namespace or "", fields.namespace(target)} - {""}:
         if namespace == given.operator_namespace:
-            return deny("OwnNamespace", f"{namespace} is the operator's own namespace; it does not mend itself")
-        if namespace in SYSTEM_NAMESPACES and namespace not in _named(given):
+            return deny("OwnNamespace", f"{namespace} is the operator's own namespace, which is never remediated")
+        if namespace in SYSTEM_NAMESPACES and namespace not in _get_policy_namespaces(given):
             return deny(
                 "SystemNamespace",
-                f"{namespace} is left alone unless the policy names it literally in spec.match.namespaces, and the"
-                " chart's value executor.systemNamespaces lists it",
+                f"{namespace} is a system namespace; to allow remediation, list it by name in the policy's "
+                "spec.match.namespaces and in the chart value executor.systemNamespaces",
             )
-    if fields.strings(target, "metadata", "labels").get(_PART_OF) == _OWN:
-        return deny("OwnObject", f"{reference(target)} is part of the operator; it does not mend itself")
+    if fields.strings(target, "metadata", "labels").get(_PART_OF) == _OPERATOR_NAME:
+        return deny("OwnObject", f"{reference(target)} is part of the operator, which never remediates itself")
     return allow("NotDenied")
 
 
-def _type_of(given: GuardInput) -> tuple[str, str]:
+def _get_target_type(given: GuardInput) -> tuple[str, str]:
     kind = fields.text(given.target, "kind")
     known = kind_named(kind)
     return fields.text(given.target, "apiVersion") or (known.api_version if known else ""), kind
 
 
-def _named(given: GuardInput) -> list[str]:
+def _get_policy_namespaces(given: GuardInput) -> list[str]:
     return given.policy.spec.match.namespaces if given.policy is not None else []

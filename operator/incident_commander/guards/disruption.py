@@ -1,4 +1,4 @@
-"""How many ready pods a step leaves at its worst moment."""
+"""The worst-case number of ready pods during a step."""
 
 from __future__ import annotations
 
@@ -14,15 +14,15 @@ from incident_commander.evidence.owners import find_owner
 from incident_commander.guards.guard import GuardInput
 from incident_commander.ports import Object
 
-_ROLLS_OUT = frozenset(
+_ROLLOUT_ACTIONS = frozenset(
     {ActionName.RESTART_ROLLOUT, ActionName.ROLLBACK_ROLLOUT, ActionName.SET_RESOURCES, ActionName.SET_ENV}
 )
 TAKES_ONE_POD = frozenset({ActionName.DELETE_POD, ActionName.EVICT_POD, ActionName.ISOLATE_POD})
-"""The pod that is the target serves nobody any more. DrainNode evicts by steps of their own."""
-DISRUPTIVE = _ROLLS_OUT | TAKES_ONE_POD | {ActionName.SCALE_WORKLOAD}
-_PROVING = timedelta(minutes=1)
-"""A container that has run so long since it crashed is not expected to crash again at once."""
-_LOOK_AGAIN = timedelta(seconds=5)
+"""Actions that take the target pod out of service. DrainNode uses a separate step for each eviction."""
+DISRUPTIVE = _ROLLOUT_ACTIONS | TAKES_ONE_POD | {ActionName.SCALE_WORKLOAD}
+_MIN_STABLE_UPTIME = timedelta(minutes=1)
+"""How long a container must run after a crash to be considered stable."""
+_RETRY_INTERVAL = timedelta(seconds=5)
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,52 +33,54 @@ class Disruption:
     desired: int
     left: int
     retry_at: datetime | None = None
-    """Where all that would go may be ready only between two crashes: when to look again."""
+    """When to retry, if all the affected pods may be ready only between crashes."""
 
     @property
     def takes_ready_pods(self) -> bool:
-        """Whether a pod that serves now may go."""
+        """Whether the step may take down a ready pod."""
         return self.left < self.ready
 
 
 @dataclass(frozen=True, slots=True)
 class Unknown:
-    """It cannot be told; ``message`` says what is missing."""
+    """A disruption that cannot be estimated. ``message`` names the missing data."""
 
     message: str
 
 
 def disruption_of(given: GuardInput) -> Disruption | Unknown | None:
-    """None for a step that takes no pod down."""
+    """Estimate the step's worst-case disruption, or return None if it takes no pod down."""
     target, action = given.target, given.step.action
     kind = fields.text(target, "kind")
     if action not in DISRUPTIVE or (action is ActionName.SET_RESOURCES and kind == "Pod"):
         return None
     if action in TAKES_ONE_POD:
-        return _deletion(given)
+        return _estimate_pod_removal(given)
     if fields.integer(target, "status", "observedGeneration") is None:
         return Unknown(f"{reference(target)} has no status yet")
     desired, ready = rollouts.desired_pods(target), rollouts.ready_pods(target)
     if action is ActionName.SCALE_WORKLOAD:
-        wanted = next((op.value for op in given.step.operations if op.path == "/spec/replicas"), None)
-        if wanted is None or not wanted.isdigit():
-            return Unknown("the step does not say to how many replicas it scales")
-        return Disruption(ready, desired, min(ready, int(wanted)))
+        replicas = next((op.value for op in given.step.operations if op.path == "/spec/replicas"), None)
+        if replicas is None or not replicas.isdigit():
+            return Unknown("the step does not specify a replica count")
+        return Disruption(ready, desired, min(ready, int(replicas)))
     left = min(ready, max(0, desired - rollouts.max_unavailable(target)))
-    return Disruption(ready, desired, left, given.now + _LOOK_AGAIN if _fleeting(given, left) else None)
+    return Disruption(
+        ready, desired, left, given.now + _RETRY_INTERVAL if _is_readiness_transient(given, left) else None
+    )
 
 
-def _fleeting(given: GuardInput, left: int) -> bool:
-    """Whether no more than ``left`` pods are ready, but for those that have just crashed."""
-    living = [pod for pod in given.related.get(kinds.POD.resource, ()) if not pods.terminating(pod)]
-    steady = [pod for pod in living if not _just_crashed(pod, given.now)]
-    return len(steady) < len(living) and sum(map(pods.ready, steady)) <= left
+def _is_readiness_transient(given: GuardInput, left: int) -> bool:
+    """Return True if some pods crashed recently and at most ``left`` of the others are ready."""
+    active = [pod for pod in given.related.get(kinds.POD.resource, ()) if not pods.terminating(pod)]
+    steady = [pod for pod in active if not _has_crashed_recently(pod, given.now)]
+    return len(steady) < len(active) and sum(map(pods.ready, steady)) <= left
 
 
-def _just_crashed(pod: Object, now: datetime) -> bool:
-    """The status of its owner lags behind, and may still count it when it has ended again."""
+def _has_crashed_recently(pod: Object, now: datetime) -> bool:
+    """Return True if a container crashed recently. The owner's status lags and may still count the pod as ready."""
     return any(
-        at is not None and now - at < _PROVING
+        at is not None and now - at < _MIN_STABLE_UPTIME
         for container in pods.containers(pod)
         if container.restarts
         for at in (
@@ -89,13 +91,13 @@ def _just_crashed(pod: Object, now: datetime) -> bool:
     )
 
 
-def _deletion(given: GuardInput) -> Disruption | Unknown:
+def _estimate_pod_removal(given: GuardInput) -> Disruption | Unknown:
     pod, siblings = given.target, given.related.get(kinds.POD.resource)
     if siblings is None:
         return Unknown(f"the other pods of the controller of {reference(pod)} could not be read")
     serving = [p for p in siblings if pods.ready(p) and not pods.terminating(p)]
     owner = find_owner(pod, given.related)
-    living = [p for p in siblings if not pods.finished(p) and not pods.terminating(p)]
-    desired = rollouts.desired_pods(owner) if owner is not None else len(living)
+    active = [p for p in siblings if not pods.finished(p) and not pods.terminating(p)]
+    desired = rollouts.desired_pods(owner) if owner is not None else len(active)
     left = [p for p in serving if fields.name(p) != fields.name(pod)]
     return Disruption(len(serving), max(desired, 1), len(left))

@@ -13,76 +13,77 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 from incident_commander.ports import Object
 
 _OPERATORS = frozenset({"In", "NotIn", "Exists", "DoesNotExist"})
-"""Of a ``metav1.LabelSelector``."""
+"""The operators of a ``metav1.LabelSelector``."""
 
 
 def within_disruption_budgets(given: GuardInput) -> GuardVerdict:
-    """A deleted pod is judged as the eviction API would judge it (source: Kubernetes "API-initiated Eviction").
+    """Deny a step that would violate a PodDisruptionBudget.
 
-    A rollout may not take ready pods below ``status.desiredHealthy``. One that takes none is allowed. It waits
-    only as for guard ``min-healthy``.
+    A pod deletion follows the rules of the eviction API (Kubernetes docs, "API-initiated Eviction"). A rollout may not
+    reduce the ready pods below ``status.desiredHealthy``, and is allowed if it takes none down. Retries work as in
+    guard ``min-healthy``.
     """
-    found = disruption_of(given)
-    if found is None:
+    disruption = disruption_of(given)
+    if disruption is None:
         return allow("NotDisruptive")
     budgets = given.related.get(kinds.POD_DISRUPTION_BUDGET.resource)
     if budgets is None:
         return deny("DisruptionBudgetsUnknown", "the PodDisruptionBudgets of the namespace could not be read")
-    if isinstance(found, Unknown):
-        return deny("HealthUnknown", found.message)
-    labels = _pod_labels(given)
-    applying = [b for b in budgets if _applies(b, labels, fields.namespace(given.target))]
-    if len(applying) > 1 and given.step.action is ActionName.EVICT_POD:
-        names = ", ".join(sorted(fields.name(b) for b in applying))
-        return deny("SeveralDisruptionBudgets", f"the API server evicts no pod that several budgets select: {names}")
-    for budget in applying:
-        verdict = _judge(given, budget, found)
+    if isinstance(disruption, Unknown):
+        return deny("HealthUnknown", disruption.message)
+    labels = _get_pod_labels(given)
+    matching = [b for b in budgets if _selects_pod(b, labels, fields.namespace(given.target))]
+    if len(matching) > 1 and given.step.action is ActionName.EVICT_POD:
+        names = ", ".join(sorted(fields.name(b) for b in matching))
+        return deny("SeveralDisruptionBudgets", f"cannot evict a pod that several PodDisruptionBudgets select: {names}")
+    for budget in matching:
+        verdict = _check_budget(given, budget, disruption)
         if verdict is not None:
             return verdict
-    return allow("WithinBudgets", f"{len(applying)} PodDisruptionBudgets apply")
+    return allow("WithinBudgets", f"{len(matching)} PodDisruptionBudgets apply")
 
 
-def _judge(given: GuardInput, budget: Object, found: Disruption) -> GuardVerdict | None:
-    """A denial, or None."""
+def _check_budget(given: GuardInput, budget: Object, disruption: Disruption) -> GuardVerdict | None:
+    """Return a denial if the step violates this budget, otherwise None."""
     name = f"PodDisruptionBudget {fields.name(budget)}"
     if fields.integer(budget, "status", "observedGeneration") != fields.integer(budget, "metadata", "generation"):
         return deny("DisruptionBudgetsUnknown", f"the status of {name} is not up to date")
     allowed = fields.integer(budget, "status", "disruptionsAllowed") or 0
     healthy = fields.integer(budget, "status", "currentHealthy") or 0
-    wanted = fields.integer(budget, "status", "desiredHealthy") or 0
+    required = fields.integer(budget, "status", "desiredHealthy") or 0
     if given.step.action not in TAKES_ONE_POD:
-        if found.takes_ready_pods and found.left < wanted:
+        if disruption.takes_ready_pods and disruption.left < required:
             return deny(
                 "DisruptionBudgetSpent",
-                f"{given.step.action} may leave {found.left} pods ready; {name} wants {wanted}",
-                retry_at=found.retry_at,
+                f"{given.step.action} may leave {disruption.left} pods ready; {name} requires {required}",
+                retry_at=disruption.retry_at,
             )
         return None
-    if not pods.ready(given.target) and _unready_may_go(given.target, budget, healthy, wanted):
+    if not pods.ready(given.target) and _can_evict_unready(given.target, budget, healthy, required):
         return None
     if allowed > 0:
         return None
-    return deny("DisruptionBudgetSpent", f"{name} allows no disruption now ({healthy} healthy, {wanted} wanted)")
+    return deny("DisruptionBudgetSpent", f"{name} allows no disruption now ({healthy} healthy, {required} required)")
 
 
-def _unready_may_go(pod: Object, budget: Object, healthy: int, wanted: int) -> bool:
+def _can_evict_unready(pod: Object, budget: Object, healthy: int, required: int) -> bool:
     if pods.phase(pod) in ("Pending", "Succeeded", "Failed"):
         return True
     if fields.text(budget, "spec", "unhealthyPodEvictionPolicy") == "AlwaysAllow":
         return True
-    return healthy >= wanted > 0
+    return healthy >= required > 0
 
 
-def _pod_labels(given: GuardInput) -> Mapping[str, str]:
+def _get_pod_labels(given: GuardInput) -> Mapping[str, str]:
     path = () if fields.text(given.target, "kind") == "Pod" else ("spec", "template")
     return fields.strings(given.target, *path, "metadata", "labels")
 
 
-def _applies(budget: Object, labels: Mapping[str, str], namespace: str) -> bool:
-    """policy/v1: an empty selector selects every pod of the namespace, an absent one none."""
+def _selects_pod(budget: Object, labels: Mapping[str, str], namespace: str) -> bool:
+    """Return True if the budget selects these labels. An empty selector matches all pods, a missing one none."""
     selector = fields.value(budget, "spec", "selector")
     if fields.namespace(budget) != namespace or not isinstance(selector, dict):
         return False
-    # An operator that is not known counts as a match: rather one budget too many.
+    # Treat an unknown operator as a match: applying an extra budget is the safer error.
     known = [e for e in fields.items(selector, "matchExpressions") if fields.text(e, "operator") in _OPERATORS]
     return matches_selector(labels, {**selector, "matchExpressions": known})

@@ -1,4 +1,4 @@
-"""What the installation does not enable is done nowhere, whatever a policy allows: the executor has no right to."""
+"""The action is enabled in this installation. Otherwise the executor lacks the RBAC permissions for it."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 
 def enabled(given: GuardInput) -> GuardVerdict:
-    """A change that was made while its action was enabled may still be taken back."""
+    """Deny a disabled action. Undoing a change made while the action was enabled is still allowed."""
     problem = "" if given.undoing else switched_off(given.step, given.disabled_actions)
     return deny(Reason.ACTION_DISABLED, problem) if problem else allow("ActionEnabled")
 
 
 def switched_off(step: Step, disabled: Collection[ActionName]) -> str:
-    """What would be done, and how to enable it; the empty string when it is enabled. Asking people always is."""
+    """Describe the fix and how to enable its action, or return an empty string if it is enabled."""
     if step.action is ActionName.ESCALATE or step.action not in disabled:
         return ""
-    return f"the fix is: {step.summary}. But {how_to_enable(step.action)}"
+    return f"recommended fix: {step.summary}. {how_to_enable(step.action)}"
 
 
 def how_to_enable(action: ActionName) -> str:
-    """For people who read that nothing was done."""
+    """Return instructions for enabling an action."""
     switch = f"actions.{action}=true in the chart's values"
-    return f"{action} is not enabled in this installation: an administrator sets {switch}"
+    return f"{action} is not enabled in this installation: ask an administrator to set {switch}"

@@ -16,39 +16,39 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 @dataclass(frozen=True, slots=True)
 class Frozen:
-    """A window that is on, until then (UTC)."""
+    """An active freeze window and its end time in UTC."""
 
     window: str
     until: datetime
 
 
 def not_frozen(given: GuardInput) -> GuardVerdict:
-    """A window that cannot be understood freezes: it was written to keep us from acting."""
+    """Deny the step during a freeze window. An invalid window also denies it, to fail safe."""
     policies = [given.policy, *(given.policy_for(entry.workload) for entry in given.impact.direct_dependants)]
     windows = [window for policy in policies if policy is not None for window in policy.spec.freeze_windows]
     try:
         frozen = active_freeze(windows, given.now)
     except ValueError as error:
-        return deny("FreezeWindowInvalid", f"{error}; nothing is done until it is mended in the policy")
+        return deny("FreezeWindowInvalid", f"{error}; remediation is blocked until the policy is fixed")
     if frozen is None:
         return allow("NotFrozen")
     return deny(
         Reason.FREEZE_WINDOW,
-        f"freeze window {frozen.window} is on until {frozen.until:%Y-%m-%d %H:%M} UTC",
+        f"freeze window {frozen.window} is active until {frozen.until:%Y-%m-%d %H:%M} UTC",
         retry_at=frozen.until,
     )
 
 
 def active_freeze(windows: Sequence[FreezeWindow], now: datetime) -> Frozen | None:
-    """The window that is on now and ends last, or None.
+    """Return the active window that ends last, or None.
 
-    Raises ``ValueError`` for a window that cannot be understood, on or not.
+    Raises ``ValueError`` if any window is invalid, even an inactive one.
     """
-    active = [Frozen(w.name, end) for w in windows if (end := _end(w, now)) is not None]
+    active = [Frozen(w.name, end) for w in windows if (end := _find_active_end(w, now)) is not None]
     return max(active, key=lambda f: f.until, default=None)
 
 
-def _end(window: FreezeWindow, now: datetime) -> datetime | None:
+def _find_active_end(window: FreezeWindow, now: datetime) -> datetime | None:
     if window.schedule is not None:
         if window.duration_minutes is None:
             raise ValueError(f"freeze window {window.name}: a schedule needs durationMinutes")
@@ -57,15 +57,15 @@ def _end(window: FreezeWindow, now: datetime) -> datetime | None:
             schedule = cron.parse(window.schedule)
         except ValueError as error:
             raise ValueError(f"freeze window {window.name}: schedule: {error}") from error
-        start = cron.latest_start(schedule, _zone(window), now, length)
+        start = cron.latest_start(schedule, _load_timezone(window), now, length)
         return None if start is None else start + length
-    start, end = _moment(window, "from", window.from_), _moment(window, "until", window.until)
+    start, end = _parse_timestamp(window, "from", window.from_), _parse_timestamp(window, "until", window.until)
     if end <= start:
         raise ValueError(f"freeze window {window.name}: until is not after from")
     return end if start <= now < end else None
 
 
-def _zone(window: FreezeWindow) -> tzinfo:
+def _load_timezone(window: FreezeWindow) -> tzinfo:
     try:
         return UTC if window.timezone == "UTC" else ZoneInfo(window.timezone)
     except (ZoneInfoNotFoundError, ValueError, OSError) as error:
@@ -75,10 +75,10 @@ def _zone(window: FreezeWindow) -> tzinfo:
         ) from error
 
 
-def _moment(window: FreezeWindow, field: str, text: str | None) -> datetime:
-    found = parse_moment(text or "")
-    if found is None:
+def _parse_timestamp(window: FreezeWindow, field: str, text: str | None) -> datetime:
+    timestamp = parse_moment(text or "")
+    if timestamp is None:
         raise ValueError(
             f"freeze window {window.name}: {field} is {text!r}; write RFC 3339 (2026-01-31T12:00:00Z), or a schedule"
         )
-    return found
+    return timestamp

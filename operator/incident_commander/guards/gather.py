@@ -1,7 +1,7 @@
-"""What guards are given, read from the API server with the reader's own identity.
+"""Guard inputs, read from the API server with the caller's own identity.
 
-The executor reads it immediately before a write; agents read the same before they propose or vote, so that with
-equal objects they get equal verdicts.
+The executor reads them immediately before a write. Agents use the same code before they propose or vote, so identical
+objects produce identical verdicts.
 """
 
 from __future__ import annotations
@@ -32,21 +32,22 @@ from incident_commander.ports import ChangeHistory, Cluster, Object
 from incident_commander.ports.cluster import pages
 
 BREAKER_CONFIG_MAP = "incident-commander-circuit-breaker"
-"""In the operator's namespace, so that it survives every restart and can be read by anyone:
-``state`` is ``Closed`` or ``Tripped``; ``resetAt`` is when a person last closed it.
+"""The breaker's persistent state, in the operator's namespace.
+
+``state`` is ``Closed`` or ``Tripped``, and ``resetAt`` is the time of the last manual reset.
 """
 
 ATTEMPTS_CONFIG_MAP = "incident-commander-attempts"
-"""Beside it: what guards may still ask of past attempts, also of deleted Incidents (``guards/attempt_record.py``)."""
+"""The attempt history, including deleted Incidents, in the operator's namespace (``guards/attempt_record.py``)."""
 
-_LIST_STARTS = 3
+_MAX_LIST_TRIES = 3
 
 _log = structlog.get_logger("incident_commander.surroundings")
 
 
 @dataclass(frozen=True, slots=True)
 class Surroundings:
-    """What else is true about a target: its namespace and the policy that rules it."""
+    """A target with its related objects, its namespace and its effective policy."""
 
     situation: Situation
     namespace: Object | None
@@ -62,12 +63,12 @@ async def read_surroundings(
     *,
     with_config: bool = False,
 ) -> Surroundings:
-    """The target with what belongs to it. Raises ``Refusal`` TargetDeleted when it does not exist."""
+    """Read a target and its context. Raises ``Refusal`` (TargetDeleted) if the target does not exist."""
     reading = asyncio.gather(read_policies(cluster), _namespace(cluster, target), return_exceptions=True)
     try:
         situation = await read_situation(cluster, target, history, with_config=with_config)
     except NotFound as error:
-        raise Refusal(Reason.TARGET_DELETED, f"{target} does not exist any more") from error
+        raise Refusal(Reason.TARGET_DELETED, f"{target} no longer exists") from error
     finally:
         policies, namespace = await reading
     if isinstance(namespace, BaseException):
@@ -89,12 +90,12 @@ async def _namespace(cluster: Cluster, target: TargetRef) -> Object | None:
 
 
 async def read_policies(cluster: Cluster) -> list[RemediationPolicy]:
-    """All policies. One that cannot be understood forbids everything it may be about, and nothing else."""
+    """Read all policies. An invalid policy blocks remediation only for the objects that it might match."""
     return [understood(stored) for stored in await cluster.list(kinds.REMEDIATION_POLICY)]
 
 
 async def read_policy(cluster: Cluster, incident: Incident, target: Object | None) -> RemediationPolicy | None:
-    """The one that rules the Incident's target. One that cannot be read counts as Observe, for what it may be about."""
+    """Read the effective policy of the Incident's target. An invalid policy is treated as Observe."""
     policies, ref = await read_policies(cluster), incident.spec.target_ref
     if ref is None:
         return None
@@ -108,40 +109,39 @@ async def read_policy(cluster: Cluster, incident: Incident, target: Object | Non
 
 
 async def read_history(cluster: Cluster, operator_namespace: str = "") -> list[PastAttempt]:
-    """Every attempt that may matter to a guard, of any Incident of the cluster, without what was written.
+    """Read the compact attempt history of the whole cluster.
 
-    With ``operator_namespace`` it is what the executor keeps of them there, one small object. Where there is none, or
-    the reader may not read it, all Incidents are listed.
+    With ``operator_namespace``, read the executor's ConfigMap. If that is missing or forbidden, list all Incidents.
     """
-    kept = await read_kept_attempts(cluster, operator_namespace) if operator_namespace else None
-    return kept if kept is not None else await list_attempts(cluster)
+    stored = await read_kept_attempts(cluster, operator_namespace) if operator_namespace else None
+    return stored if stored is not None else await list_attempts(cluster)
 
 
 async def read_runbook(cluster: Cluster, name: str) -> Runbook | None:
-    """The cluster's Runbook of that name, else the packaged one; None where there is neither."""
+    """Read a Runbook from the cluster, falling back to the packaged one. Return None if neither exists."""
     try:
-        found, _ = runbooks_of([await cluster.get(kinds.RUNBOOK, None, name)])
+        runbooks, _ = runbooks_of([await cluster.get(kinds.RUNBOOK, None, name)])
     except NotFound:
-        found = []
+        runbooks = []
     except Forbidden as error:
-        raise Refusal("RunbookUnreadable", f"Runbook {name} may not be read: {error}") from error
-    return found[0] if found else packaged_runbook(name)
+        raise Refusal("RunbookUnreadable", f"no permission to read Runbook {name}: {error}") from error
+    return runbooks[0] if runbooks else packaged_runbook(name)
 
 
 async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[PastAttempt]:
-    """From the Incidents themselves, some at a time. One that cannot be understood is told of, and stops no other."""
-    for _ in range(_LIST_STARTS):
+    """List attempts by paging through the Incidents. Parse errors are logged and skipped."""
+    for _ in range(_MAX_LIST_TRIES):
         history: list[PastAttempt] = []
         try:
             async for page in pages(cluster, kinds.INCIDENT, labels):
                 for obj in page:
-                    found, trouble = past_attempts(obj)
-                    history += found
-                    if trouble:
+                    attempts, problem = past_attempts(obj)
+                    history += attempts
+                    if problem:
                         _log.warning(
-                            "Incident cannot be understood",
+                            "Incident cannot be parsed",
                             incident=f"{fields.namespace(obj)}/{fields.name(obj)}",
-                            problem=trouble,
+                            problem=problem,
                         )
         except Conflict as error:
             if error.status != 410:
@@ -152,7 +152,7 @@ async def list_attempts(cluster: Cluster, labels: str | None = None) -> list[Pas
 
 
 async def read_kept_attempts(cluster: Cluster, namespace: str) -> list[PastAttempt] | None:
-    """What the executor keeps of past attempts in ``ATTEMPTS_CONFIG_MAP``, or None."""
+    """Read the attempt history from ``ATTEMPTS_CONFIG_MAP``, or return None if it is unavailable."""
     try:
         data = (await cluster.get(kinds.CONFIG_MAP, namespace, ATTEMPTS_CONFIG_MAP)).get("data") or {}
         return from_text(data["attempts"])
@@ -161,12 +161,12 @@ async def read_kept_attempts(cluster: Cluster, namespace: str) -> list[PastAttem
 
 
 def attempts_of(incident: Incident) -> list[PastAttempt]:
-    """Those that one Incident records."""
+    """Return the attempts recorded in one Incident."""
     return past_attempts(incident.to_json())[0]
 
 
 async def breaker_record(cluster: Cluster, namespace: str) -> Mapping[str, str]:
-    """What ``BREAKER_CONFIG_MAP`` says; nothing where it does not exist, which is a closed breaker."""
+    """Read the data of ``BREAKER_CONFIG_MAP``. A missing ConfigMap is empty, which means a closed breaker."""
     try:
         return fields.strings(await cluster.get(kinds.CONFIG_MAP, namespace, BREAKER_CONFIG_MAP), "data")
     except NotFound:
@@ -174,6 +174,6 @@ async def breaker_record(cluster: Cluster, namespace: str) -> Mapping[str, str]:
 
 
 async def read_breaker(cluster: Cluster, namespace: str) -> tuple[Breaker, datetime | None]:
-    """State and time of the last reset."""
+    """Read the circuit breaker's state and the time of its last reset."""
     breaker = parse_breaker(await breaker_record(cluster, namespace))
     return breaker, breaker.reset_at

@@ -1,4 +1,4 @@
-"""What a GitOps controller would revert is proposed to people, not patched."""
+"""A change that a GitOps controller would revert is only recommended, not applied."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 
 def not_reverted(given: GuardInput) -> GuardVerdict:
-    """Argo CD, Flux, or any controller that made the target or a dependant; ``spec.gitOps: Patch`` overrides."""
+    """Deny a patch that Argo CD, Flux or an owning controller would revert, unless ``spec.gitOps`` is Patch."""
     managed, owner = find_declared_owner(given.target, given.related)
     patch = given.policy is not None and given.policy.spec.git_ops is GitOps.PATCH
     if owner.reverts and not patch:
         return deny(
             "OwnedByGitOps",
-            f"{reference(managed)} is kept by {owner}, which would revert a patch; change it there, or set"
+            f"{reference(managed)} is managed by {owner}, which would revert a patch; change it there, or set"
             " spec.gitOps: Patch in the policy",
         )
     if given.plan.proposal_only:
-        why = given.plan.proposal_reason or "it says so"
-        return deny("ProposalOnly", f"the plan is a proposal for people, not to be carried out: {why}")
+        reason = given.plan.proposal_reason or "no reason was recorded"
+        return deny("ProposalOnly", f"the plan is only a recommendation and must be applied manually: {reason}")
     return allow("PolicyPatchesGitOps" if owner.reverts else "NotReverted", str(owner) if owner.reverts else "")

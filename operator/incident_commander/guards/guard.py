@@ -1,4 +1,4 @@
-"""What a guard is given and what it answers. The chain is evaluated in order, all of it is recorded."""
+"""The input and result types of guards."""
 
 from __future__ import annotations
 
@@ -24,14 +24,14 @@ class PastAttempt:
     terminal: bool
     attempt: Attempt
     undone_by: str = ""
-    """The person at whose request it was taken back, or who did so by hand."""
+    """The user who requested the undo or reverted the change manually."""
     before: tuple[str, ...] = ()
     """Digests of the fields that it changed, as they were before (``guards/undone_by_person.py``)."""
 
 
 @dataclass(frozen=True, slots=True)
 class TakenOver:
-    """An Incident that somebody has taken over, and the UIDs and references of the objects that it is about."""
+    """A claimed Incident, with the UIDs and references of its objects."""
 
     incident_uid: str
     incident: str
@@ -52,7 +52,7 @@ class Breaker:
 
 @dataclass(frozen=True, slots=True)
 class GuardInput:
-    """Everything a guard may look at, read from the API server just before the write."""
+    """The input to every guard, read from the API server just before the write."""
 
     now: datetime
     incident: Incident
@@ -66,13 +66,13 @@ class GuardInput:
     """Pods of the target, PodDisruptionBudgets of the namespace, ... by ``Kind.resource``."""
     history: Sequence[PastAttempt] = ()
     taken_over: Sequence[TakenOver] = ()
-    """By people, of any Incident of the cluster."""
+    """All claimed Incidents in the cluster."""
     breaker: Breaker = Breaker()
     operator_namespace: str = "incident-commander"
     disabled_actions: Collection[ActionName] = ()
     """Actions that this installation does not enable."""
     undoing: bool = False
-    """Taking back our own change: attempts, cool-down, budget and freeze windows do not hold it up."""
+    """True for an undo, which is exempt from attempt limits, cooldowns, budgets and freeze windows."""
     versions: Sequence[Version] | None = None
     """The target's versions from the change journals, newest first; None if they are unavailable."""
     impact: StepImpact = field(default_factory=StepImpact)
@@ -93,28 +93,28 @@ class GuardInput:
 
 @dataclass(frozen=True, slots=True)
 class GuardVerdict:
-    """``reason`` is a CamelCase constant; ``message`` says what was found and what to do."""
+    """A guard's result. ``reason`` is a CamelCase constant; ``message`` gives the problem and the next step."""
 
     allowed: bool
     reason: str
     message: str = ""
     retry_at: datetime | None = None
-    """When waiting alone may change the verdict."""
+    """When to retry a temporary denial."""
     guard: str = ""
-    """Whose it is, as the chain names it."""
+    """The guard's name in the chain."""
 
     def to_result(self) -> GuardResult:
-        """As ``status.execution.guards`` records it."""
+        """Convert the verdict to an entry of ``status.execution.guards``."""
         return GuardResult(guard=self.guard, allowed=self.allowed, reason=self.reason, message=self.message[:1024])
 
 
 def allow(reason: str, message: str = "") -> GuardVerdict:
-    """The guard has nothing against it."""
+    """Return a verdict that allows the step."""
     return GuardVerdict(allowed=True, reason=reason, message=message)
 
 
 def deny(reason: str, message: str, *, retry_at: datetime | None = None, guard: str = "") -> GuardVerdict:
-    """Not now (``retry_at``), or not at all."""
+    """Return a verdict that denies the step, temporarily if ``retry_at`` is set."""
     return GuardVerdict(allowed=False, reason=reason, message=message, retry_at=retry_at, guard=guard)
 
 

@@ -13,16 +13,16 @@ HOUR = timedelta(hours=1)
 
 
 def within_budget(given: GuardInput) -> GuardVerdict:
-    """``spec.limits.maxPerHour`` attempts that wrote something, in any sliding hour."""
+    """Allow at most ``spec.limits.maxPerHour`` attempts with writes in any sliding hour."""
     limit = (given.policy.spec.limits if given.policy is not None else Limits()).max_per_hour
     since = given.now - HOUR
     times = sorted(p.attempt.started_at for p in others(given) if wrote(p.attempt) and p.attempt.started_at > since)
     if len(times) < limit:
         return allow("WithinBudget", f"{len(times)} of {limit} this hour")
-    free = times[len(times) - limit] + HOUR
+    retry_at = times[len(times) - limit] + HOUR
     return deny(
         Reason.HOURLY_BUDGET_SPENT,
         f"{len(times)} remediations in the last hour; the policy allows {limit} (spec.limits.maxPerHour). The next one"
-        f" may start at {free:%H:%M:%S} UTC",
-        retry_at=free,
+        f" may start at {retry_at:%H:%M:%S} UTC",
+        retry_at=retry_at,
     )

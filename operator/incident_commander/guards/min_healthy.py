@@ -1,4 +1,4 @@
-"""Enough ready pods stay, whatever is restarted or deleted."""
+"""Enough pods remain ready during a restart or deletion."""
 
 from __future__ import annotations
 
@@ -8,22 +8,24 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 
 def enough_healthy(given: GuardInput) -> GuardVerdict:
-    """``spec.limits.minHealthyPercent`` of the wanted pods. A step that takes no ready pod is always allowed:
-    the pods that do not serve are what it is to mend. A rollout waits for pods that have just crashed and are ready
-    again: they fail once more, or count after a minute.
+    """Require ``spec.limits.minHealthyPercent`` of the desired pods to remain ready.
+
+    A step that takes down no ready pod is always allowed. A rollout waits for ready pods that crashed recently: they
+    either crash again or are considered stable after a minute.
     """
-    found = disruption_of(given)
-    if found is None:
+    disruption = disruption_of(given)
+    if disruption is None:
         return allow("NotDisruptive")
-    if isinstance(found, Unknown):
-        return deny("HealthUnknown", found.message)
+    if isinstance(disruption, Unknown):
+        return deny("HealthUnknown", disruption.message)
     percent = (given.policy.spec.limits if given.policy is not None else Limits()).min_healthy_percent
-    floor = -(-found.desired * percent // 100)
-    if not found.takes_ready_pods or found.left >= floor:
-        return allow("EnoughHealthy", f"at worst {found.left} of {found.desired} pods stay ready")
+    floor = -(-disruption.desired * percent // 100)
+    if not disruption.takes_ready_pods or disruption.left >= floor:
+        return allow("EnoughHealthy", f"at worst {disruption.left} of {disruption.desired} pods stay ready")
     return deny(
         "BelowHealthyFloor",
-        f"{given.step.action} may leave {found.left} of {found.desired} pods of {given.step.target} ready; the policy"
-        f" wants {floor} ({percent} %, spec.limits.minHealthyPercent)",
-        retry_at=found.retry_at,
+        f"{given.step.action} may leave {disruption.left} of {disruption.desired} pods of {given.step.target} ready; "
+        "the policy"
+        f" requires {floor} ({percent} %, spec.limits.minHealthyPercent)",
+        retry_at=disruption.retry_at,
     )

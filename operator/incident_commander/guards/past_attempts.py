@@ -1,4 +1,4 @@
-"""Which of the past attempts matter to the one that is to be made."""
+"""Queries over the attempt history, shared by the guards."""
 
 from __future__ import annotations
 
@@ -15,36 +15,36 @@ NOT_WRITTEN = frozenset({StepOutcome.REFUSED, StepOutcome.NO_OP})
 
 
 def others(given: GuardInput) -> list[PastAttempt]:
-    """All attempts but the one that carries out this very plan (later steps of it, or a resumed one)."""
+    """Return all attempts except the one that is executing the current plan."""
     uid, digest = given.incident.metadata.uid, given.plan.digest
-    found = {(past.incident_uid, past.attempt.id): past for past in given.history}
+    attempts = {(past.incident_uid, past.attempt.id): past for past in given.history}
     for attempt in given.incident.status.execution.attempts:
         new = PastAttempt(uid, given.incident.key, given.incident.status.phase.terminal, attempt)
-        known = found.get((uid, attempt.id), new)
-        found[uid, attempt.id] = replace(known, terminal=new.terminal, attempt=attempt)
-    return [p for p in found.values() if (p.incident_uid, p.attempt.plan_digest) != (uid, digest)]
+        known = attempts.get((uid, attempt.id), new)
+        attempts[uid, attempt.id] = replace(known, terminal=new.terminal, attempt=attempt)
+    return [p for p in attempts.values() if (p.incident_uid, p.attempt.plan_digest) != (uid, digest)]
 
 
 def of_incident(given: GuardInput) -> list[Attempt]:
-    """Earlier attempts of this Incident."""
+    """Return the earlier attempts of this Incident."""
     return [p.attempt for p in others(given) if p.incident_uid == given.incident.metadata.uid]
 
 
 def being_written(past: PastAttempt) -> bool:
-    """Whether the attempt is being carried out, or taken back."""
+    """Return True if the attempt is being executed or undone."""
     return not past.terminal and past.attempt.outcome in _BEING_WRITTEN
 
 
 def under_way(past: PastAttempt) -> bool:
-    """Whether the attempt is not over: its Incident is open and its writes stand, are being made, or are measured."""
-    stands = past.attempt.outcome is StepOutcome.APPLIED or (
+    """Return True if the attempt's Incident is open and its writes are in progress or still applied."""
+    applied = past.attempt.outcome is StepOutcome.APPLIED or (
         past.attempt.outcome is StepOutcome.FAILED and any(s.outcome is StepOutcome.APPLIED for s in past.attempt.steps)
     )
-    return being_written(past) or (stands and not past.terminal)
+    return being_written(past) or (applied and not past.terminal)
 
 
 def wrote(attempt: Attempt) -> bool:
-    """Whether something was, or may have been, written. Escalations write nothing."""
+    """Return True if the attempt wrote, or may have written, to the cluster. Escalations write nothing."""
     if attempt.outcome in NOT_WRITTEN:
         return False
     steps = [s for s in attempt.steps if s.verb is not Verb.NONE]
@@ -52,18 +52,18 @@ def wrote(attempt: Attempt) -> bool:
 
 
 def touches(attempt: Attempt, uids: Iterable[str]) -> bool:
-    """Whether a step of the attempt acts on one of these objects."""
+    """Return True if a step of the attempt writes to one of these objects."""
     wanted = set(uids)
     return any(s.target.uid in wanted for s in attempt.steps if s.verb is not Verb.NONE)
 
 
 def last_moment(attempt: Attempt) -> datetime:
-    """When the attempt last did something."""
+    """Return the time of the attempt's last activity."""
     times = [s.finished_at for s in attempt.steps if s.finished_at is not None]
     return max([attempt.started_at, *times, *([attempt.finished_at] if attempt.finished_at else [])])
 
 
 def target_uids(given: GuardInput) -> set[str]:
-    """The object to be written, and the one that the plan is about."""
-    found = {given.step.target.uid, given.plan.object.uid, given.target.get("metadata", {}).get("uid")}
-    return {uid for uid in found if uid}
+    """Return the UIDs of the step's target and of the plan's object."""
+    uids = {given.step.target.uid, given.plan.object.uid, given.target.get("metadata", {}).get("uid")}
+    return {uid for uid in uids if uid}

@@ -1,4 +1,4 @@
-"""A person allows changes of an object again: what was done to it before that no longer speaks against a fix."""
+"""The ``allowed-since`` annotation, with which a user stops earlier attempts from blocking a new fix."""
 
 from __future__ import annotations
 
@@ -16,36 +16,37 @@ from incident_commander.ports import Object
 
 
 def allowed_since(given: GuardInput, target: TargetRef) -> str:
-    """What people wrote on the object, as far as it was read."""
-    beside: list[Object] = [obj for objects in given.related.values() for obj in objects]
-    at = next(
-        (obj for obj in (given.target, *beside) if fields.text(obj, "kind") and same_object(target_of(obj), target)), {}
+    """Return the target's ``allowed-since`` annotation, or an empty string if it is unset or was not read."""
+    related: list[Object] = [obj for objects in given.related.values() for obj in objects]
+    match = next(
+        (obj for obj in (given.target, *related) if fields.text(obj, "kind") and same_object(target_of(obj), target)),
+        {},
     )
-    return fields.strings(at, "metadata", "annotations").get(ANNOTATION_ALLOWED_SINCE, "")
+    return fields.strings(match, "metadata", "annotations").get(ANNOTATION_ALLOWED_SINCE, "")
 
 
 def covers(said: str, at: datetime) -> bool:
-    """Whether what they wrote allows again what was over at that moment. `date` knows no fractions of a second."""
+    """Return True if the annotation value is at or after ``at``, in whole seconds as `date` prints them."""
     since = fields.parse_moment(said)
     return since is not None and since >= at.replace(microsecond=0)
 
 
 def settled(given: GuardInput, past: PastAttempt) -> bool:
-    """Whether a person has allowed changes of what the attempt changed since it was over."""
+    """Return True if a user re-enabled remediation of the attempt's target after the attempt finished."""
     targets = (step.target for step in past.attempt.steps if step.verb is not Verb.NONE)
     return any(covers(allowed_since(given, target), last_moment(past.attempt)) for target in targets)
 
 
 def same_object(one: TargetRef, other: TargetRef) -> bool:
-    """Also one that was made again under its name."""
+    """Return True if two references match by UID or by name, which includes a recreated object."""
     return bool(one.uid and one.uid == other.uid) or (one.kind, str(one)) == (other.kind, str(other))
 
 
 def allowing(target: TargetRef) -> str:
-    """The command by which a person allows changes of it again."""
+    """Return the kubectl command that re-enables remediation of the target."""
     kind = kinds.kind_of(target.api_version, target.kind)
-    where = f" -n {target.namespace}" if target.namespace else ""
+    namespace_flag = f" -n {target.namespace}" if target.namespace else ""
     return (
-        f"kubectl annotate {kind.plural if kind else target.kind} {target.name}{where} --overwrite"
+        f"kubectl annotate {kind.plural if kind else target.kind} {target.name}{namespace_flag} --overwrite"
         f' {ANNOTATION_ALLOWED_SINCE}="$(date -u +%FT%TZ)"'
     )

@@ -1,4 +1,4 @@
-"""A policy allows this action here, in a mode that acts."""
+"""A policy in Approve or Auto mode allows the action."""
 
 from __future__ import annotations
 
@@ -7,16 +7,16 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 
 def policy_allows(given: GuardInput) -> GuardVerdict:
-    """No policy is Observe. An empty list of actions allows none."""
+    """Require a policy that allows the action. No policy means Observe, and an empty action list allows nothing."""
     policy, action = given.policy, given.step.action
     if given.undoing:
-        return allow("Undoing", "our own change is taken back under any policy")
+        return allow("Undoing", "an undo is allowed under any policy")
     if policy is None:
         return deny("NoPolicy", f"no RemediationPolicy matches {given.step.target}, so it is only observed")
     name = f"RemediationPolicy {policy.metadata.name}"
     if policy.spec.mode is Mode.OBSERVE:
-        return deny("ObserveMode", f"{name} is in mode Observe: plans are recommended, not carried out")
+        return deny("ObserveMode", f"{name} is in mode Observe: plans are recommended, not executed")
     if action not in policy.spec.actions:
-        have = ", ".join(policy.spec.actions) or "none"
-        return deny("ActionNotAllowed", f"{name} does not allow {action} (spec.actions: {have})")
+        allowed = ", ".join(policy.spec.actions) or "none"
+        return deny("ActionNotAllowed", f"{name} does not allow {action} (spec.actions: {allowed})")
     return allow("PolicyAllows", f"{name}, mode {policy.spec.mode}")

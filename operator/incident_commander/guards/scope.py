@@ -1,4 +1,4 @@
-"""The kind, the namespace and the incarnation of the target are those that may be acted on."""
+"""The target has the planned kind, name and UID, and is in a namespace that the Incident may change."""
 
 from __future__ import annotations
 
@@ -10,25 +10,25 @@ from incident_commander.guards.guard import GuardInput, GuardVerdict, allow, den
 
 
 def in_scope(given: GuardInput) -> GuardVerdict:
-    """An Incident reaches its own namespace only, unless it lives in the operator's."""
-    step, target, home = given.step, given.target, given.incident.metadata.namespace
+    """Check the target's identity and namespace. Only Incidents in the operator's namespace may act outside it."""
+    step, target, incident_namespace = given.step, given.target, given.incident.metadata.namespace
     action = CATALOGUE.get(step.action)
     if action is None or fields.text(target, "kind") not in action.kinds:
-        return deny("KindNotAllowed", f"{step.action} is not for {reference(target)}")
+        return deny("KindNotAllowed", f"{step.action} does not support {reference(target)}")
     ref = step.target
-    there = (fields.text(target, "kind"), fields.namespace(target), fields.name(target))
-    if there != (ref.kind, ref.namespace or "", ref.name):
+    actual = (fields.text(target, "kind"), fields.namespace(target), fields.name(target))
+    if actual != (ref.kind, ref.namespace or "", ref.name):
         return deny("WrongTarget", f"the step is for {ref}, but {reference(target)} was read")
     if not ref.uid:
-        return deny("TargetNotPinned", f"the step does not say which incarnation (UID) of {ref} it is for")
+        return deny("TargetNotPinned", f"the step does not specify the UID of {ref}")
     if fields.text(target, "metadata", "uid") != ref.uid:
-        return deny(Reason.TARGET_REPLACED, f"{ref} is another object now than the one the plan was made for")
+        return deny(Reason.TARGET_REPLACED, f"{ref} was deleted and recreated after the plan was made")
     namespace = fields.namespace(target)
-    if home != given.operator_namespace and namespace != home:
-        where = f"in namespace {namespace}" if namespace else "cluster-scoped"
+    if incident_namespace != given.operator_namespace and namespace != incident_namespace:
+        location = f"in namespace {namespace}" if namespace else "cluster-scoped"
         return deny(
             "OtherNamespace",
-            f"{reference(target)} is {where}, but Incident {given.incident.key} may only act in {home}; Incidents that"
-            f" reach further live in {given.operator_namespace}",
+            f"{reference(target)} is {location}, but Incident {given.incident.key} may only act in "
+            f"{incident_namespace}; create the Incident in {given.operator_namespace} instead",
         )
     return allow("InScope")

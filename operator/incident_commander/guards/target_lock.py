@@ -12,15 +12,15 @@ LOOK_AGAIN = timedelta(seconds=30)
 
 
 def unlocked(given: GuardInput) -> GuardVerdict:
-    """No other open Incident is acting on, or measuring, the same object. Holds for undoing, too."""
-    own, uids = given.incident.metadata.uid, target_uids(given)
+    """Deny a write or an undo while another open Incident is changing or verifying the same object."""
+    incident_uid, uids = given.incident.metadata.uid, target_uids(given)
     holder = next(
-        (p for p in others(given) if p.incident_uid != own and under_way(p) and touches(p.attempt, uids)), None
+        (p for p in others(given) if p.incident_uid != incident_uid and under_way(p) and touches(p.attempt, uids)), None
     )
     if holder is None:
         return allow("Unlocked")
     return deny(
         Reason.TARGET_LOCKED,
-        f"Incident {holder.incident} has attempt {holder.attempt.id} under way on {given.step.target}",
+        f"Incident {holder.incident} has attempt {holder.attempt.id} in progress on {given.step.target}",
         retry_at=given.now + LOOK_AGAIN,
     )

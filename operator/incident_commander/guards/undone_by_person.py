@@ -1,4 +1,4 @@
-"""What a person took back stays so, until a person says otherwise."""
+"""After a user reverts a fix, the object is not remediated again until a user re-enables it."""
 
 from __future__ import annotations
 
@@ -25,49 +25,53 @@ from incident_commander.ports import Object
 
 REASON = "UndoneByPerson"
 REMEMBERED = timedelta(days=30)
-"""How long it is known what stood there before a write of ours, to notice that somebody changed it back."""
+"""How long pre-image digests are retained, to detect a manual revert."""
 
 
 def not_undone(given: GuardInput) -> GuardVerdict:
-    """Whoever asked for an undo, or changed back by hand what we wrote, has decided about that object.
+    """Deny changes to an object whose earlier fix a user undid or reverted manually.
 
-    Also when the Incident is gone, or the object was made again under its name. The annotation
-    ``incidentcommander.io/allowed-since`` on the object allows it again: no action of the catalogue writes that.
+    This still applies after the Incident is deleted or the object is recreated. The annotation
+    ``incidentcommander.io/allowed-since``, which no catalogue action can write, lifts the block.
     """
-    about = [r for r in (given.step.target, given.plan.object, given.incident.spec.target_ref) if r is not None]
-    names, uids = {ref.name for ref in about}, {ref.uid for ref in about}
-    near = (p for p in others(given) if any(s.target.name in names or s.target.uid in uids for s in p.attempt.steps))
-    for past in sorted(near, key=lambda p: last_moment(p.attempt), reverse=True):
+    refs = [r for r in (given.step.target, given.plan.object, given.incident.spec.target_ref) if r is not None]
+    names, uids = {ref.name for ref in refs}, {ref.uid for ref in refs}
+    candidates = (
+        p for p in others(given) if any(s.target.name in names or s.target.uid in uids for s in p.attempt.steps)
+    )
+    for past in sorted(candidates, key=lambda p: last_moment(p.attempt), reverse=True):
         steps = (step.target for step in past.attempt.steps if step.verb is not Verb.NONE)
-        target = next((ref for ref in steps if any(same_object(ref, other) for other in about)), None)
-        found = _taken_back(given, past) if target is not None else None
-        if target is None or found is None:
+        target = next((ref for ref in steps if any(same_object(ref, other) for other in refs)), None)
+        revert = _find_user_revert(given, past) if target is not None else None
+        if target is None or revert is None:
             continue
-        who, at = found
-        said = allowed_since(given, target)
-        if covers(said, at):
+        description, reverted_at = revert
+        annotation = allowed_since(given, target)
+        if covers(annotation, reverted_at):
             continue
-        no_time = said and fields.parse_moment(said) is None
-        wrong = f" ({ANNOTATION_ALLOWED_SINCE} is {said!r}, which is no time)" if no_time else ""
-        return deny(REASON, f"{who}, and that stays so until a person allows it again{wrong}: {allowing(target)}")
+        is_invalid = annotation and fields.parse_moment(annotation) is None
+        warning = f" ({ANNOTATION_ALLOWED_SINCE} is {annotation!r}, which is not a timestamp)" if is_invalid else ""
+        return deny(
+            REASON, f"{description}, so remediation is blocked{warning}. To allow it again, run: {allowing(target)}"
+        )
     return allow("NotUndone")
 
 
 def digests(steps: Iterable[Mapping[str, Any]]) -> tuple[str, ...]:
-    """One for each field that steps (as JSON) write, of its value before. Equal ones: the field is as it was then."""
-    found = set()
+    """Return a digest of the previous value of each field that the steps (as JSON) write."""
+    entries = set()
     for step in steps:
-        where = "/".join(fields.text(step, "target", key) for key in ("kind", "namespace", "name"))
+        target = "/".join(fields.text(step, "target", key) for key in ("kind", "namespace", "name"))
         written = {fields.text(operation, "path") for operation in fields.items(step, "operations")}
         before = [f for f in fields.items(step, "preImage") if fields.text(f, "path") in written]
-        found |= {f"{where}{fields.text(field, 'path')}={field.get('value')}" for field in before}
+        entries |= {f"{target}{fields.text(field, 'path')}={field.get('value')}" for field in before}
         if fields.text(step, "action") == ActionName.LIMIT_TRAFFIC:
-            found.add(f"{where} is not limited")  # It is made beside the target, and stays until somebody deletes it.
-    return tuple(sorted(hashlib.sha256(text.encode()).hexdigest()[:12] for text in found))
+            entries.add(f"{target} is not limited")  # A separate object, which remains until it is deleted.
+    return tuple(sorted(hashlib.sha256(text.encode()).hexdigest()[:12] for text in entries))
 
 
 def by_hand(attempt: Mapping[str, Any]) -> str:
-    """Who changed back what the attempt (as JSON) wrote, as it was found when it was to be undone; else empty."""
+    """Return the client that reverted the attempt (as JSON) before the executor could, or an empty string."""
     steps = (step for step in fields.items(attempt, "steps") if fields.text(step, "reason") == Reason.CHANGED_BACK)
     return next((fields.text(step, "revertedBy") or parse_reverter(fields.text(step, "message")) for step in steps), "")
 
@@ -90,22 +94,22 @@ def _with_literal_pre_image(step: Step, target: Object) -> Object:
     return step.to_json()
 
 
-def _taken_back(given: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
-    """What a person did about that attempt, and when."""
+def _find_user_revert(given: GuardInput, past: PastAttempt) -> tuple[str, datetime] | None:
+    """Return a description and the time of a user's undo or revert of the attempt, or None."""
     at = last_moment(past.attempt)
     if past.undone_by:
-        return f"{past.undone_by} took back what Incident {past.incident} had done, at {at:%Y-%m-%d %H:%M} UTC", at
+        return f"{past.undone_by} undid the fix of Incident {past.incident} at {at:%Y-%m-%d %H:%M} UTC", at
     current = set(digests([given.step.to_json(), _with_literal_pre_image(given.step, given.target)]))
-    again = set(past.before) & current
-    if past.attempt.outcome is not StepOutcome.APPLIED or not again:
+    restored = set(past.before) & current
+    if past.attempt.outcome is not StepOutcome.APPLIED or not restored:
         return None
     known, writer = last_writer(given.target, [operation.path for operation in given.step.operations if operation.path])
     if known and writer is None:
         return None
     changed = fields.parse_moment(writer.time) if writer is not None else None
-    who = writer or "somebody"
-    action = f"changed back what Incident {past.incident} had written"
+    reverter = writer or "another client"
+    action = f"reverted the fix of Incident {past.incident}"
     if any(step.action is ActionName.ROLLBACK_ROLLOUT for step in past.attempt.steps):
         release = "the release" if current.issuperset(past.before) else "part of the release"
         action = f"re-applied {release} that Incident {past.incident} rolled back"
-    return f"{who} {action}", max(at, changed or at)
+    return f"{reverter} {action}", max(at, changed or at)

@@ -1,4 +1,4 @@
-"""Which changes of the journal took a fix back, and for whom: the API server names the operator for both."""
+"""Attribution of undos in the change journal to the requesting user. The API server records only the executor."""
 
 from __future__ import annotations
 
@@ -14,37 +14,39 @@ from incident_commander.guards.guard import PastAttempt
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import Version
 
-_CLOCKS = timedelta(seconds=15)
-"""How far the executor's record of a write and the journal's may lie apart."""
-_OURS = (FIELD_MANAGER_EXECUTOR, "")
-"""Who only took a field or an object away is not on record."""
+_MAX_CLOCK_SKEW = timedelta(seconds=15)
+"""Maximum difference between the executor's and the journal's timestamps for one write."""
+_EXECUTOR_MANAGERS = (FIELD_MANAGER_EXECUTOR, "")
+"""Includes the empty name, because removing a field or an object records no field manager."""
 
 
 class MemoryForPeople(Memory):
-    """``Memory`` that names them, as far as past attempts may be read. Who judges plans needs no names."""
+    """A change history for display, which names the requester of each undo if the attempt history is readable."""
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
-        """See ``ChangeHistory``."""
-        found = await super().since(namespace, moment)
-        if all(version.by not in _OURS for version in found):
-            return found
-        return attributed(found, await read_kept_attempts(self._cluster, self._namespace) or ())
+        """Return the versions since ``moment``, with undos attributed to their requesters."""
+        versions = await super().since(namespace, moment)
+        if all(version.by not in _EXECUTOR_MANAGERS for version in versions):
+            return versions
+        return attributed(versions, await read_kept_attempts(self._cluster, self._namespace) or ())
 
 
 def attributed(versions: Sequence[Version], past: Iterable[PastAttempt]) -> list[Version]:
-    """The versions; of each undo that a person asked for the one that was written then has their name."""
-    found = list(versions)
+    """Return the versions, adding the requester's name to the one closest in time to each requested undo."""
+    result = list(versions)
     for attempt in past:
         for step in attempt.attempt.steps if attempt.undone_by else ():
             if step.outcome is not StepOutcome.UNDONE or step.finished_at is None:
                 continue
-            mine = (place for place, version in enumerate(found) if _ours(version, step.target))
-            apart, nearest = min(((abs(found[n].at - step.finished_at), n) for n in mine), default=(timedelta.max, 0))
-            if apart <= _CLOCKS:
-                found[nearest] = replace(found[nearest], by=FIELD_MANAGER_EXECUTOR, undone_for=attempt.undone_by)
-    return found
+            candidates = (index for index, version in enumerate(result) if _is_executor_write(version, step.target))
+            gap, nearest = min(
+                ((abs(result[n].at - step.finished_at), n) for n in candidates), default=(timedelta.max, 0)
+            )
+            if gap <= _MAX_CLOCK_SKEW:
+                result[nearest] = replace(result[nearest], by=FIELD_MANAGER_EXECUTOR, undone_for=attempt.undone_by)
+    return result
 
 
-def _ours(version: Version, target: TargetRef) -> bool:
-    about = (version.kind.kind, version.namespace, version.name)
-    return version.by in _OURS and about == (target.kind, target.namespace, target.name)
+def _is_executor_write(version: Version, target: TargetRef) -> bool:
+    identity = (version.kind.kind, version.namespace, version.name)
+    return version.by in _EXECUTOR_MANAGERS and identity == (target.kind, target.namespace, target.name)

@@ -1,1 +1,1 @@
-"""Checks after a change become Pass, Fail or Inconclusive. Pure. For the coordinator and the agents."""
+"""Pure evaluation of post-change checks as Pass, Fail or Inconclusive, used by the coordinator and the agents."""

@@ -1,6 +1,6 @@
-"""Whether the cause that a plan acted on is gone: the last check, asked of diagnosis when all others have passed.
+"""The final verification check: a new diagnosis confirms that the cause is gone.
 
-What hides a symptom is no fix: pods that still run from before, a restart, a quiet hour.
+It runs after all other checks pass, because old pods, a restart or low traffic can hide a symptom.
 """
 
 from __future__ import annotations
@@ -12,37 +12,43 @@ from incident_commander.api.plan import Plan
 from incident_commander.api.statement import Diagnosis, Hypothesis
 
 CAUSE_GONE = "CauseGone"
-_NEXT = frozenset({Cause.CONFIG_MISSING, Cause.CONFIGURATION_CHANGED})
-"""What a pod that starts next may meet, whatever the plan was for."""
-ASKED = Check(name=CAUSE_GONE, result=CheckResult.INCONCLUSIVE, message="diagnosis is asked whether the cause is gone")
+_STARTUP_CAUSES = frozenset({Cause.CONFIG_MISSING, Cause.CONFIGURATION_CHANGED})
+"""Causes that can break the next pod to start, regardless of the plan's cause."""
+ASKED = Check(
+    name=CAUSE_GONE, result=CheckResult.INCONCLUSIVE, message="waiting for a new diagnosis to confirm the fix"
+)
 
 
 def is_asked(verification: Verification | None) -> bool:
-    """Whether diagnosis is to say what it sees after the attempt that is measured."""
+    """Return True if verification has requested a follow-up diagnosis."""
     return verification is not None and any(check.name == CAUSE_GONE for check in verification.checks)
 
 
 def cause_check(plan: Plan, seen: Diagnosis | None, least: int) -> Check:
-    """Fails while the plan's cause is still found at the same object with ``least`` confidence.
+    """Fail if the plan's cause is still diagnosed on the same object, with a confidence of ``least`` or more.
 
-    Or while what that needs to start does not exist, or was changed since it started: what was taken back may be older
-    than what is left of it.
-    ``seen`` is a diagnosis of what there was after the change; None: nobody answered.
+    Also fail if the object's configuration is missing or has changed since its pods started, which a rollback may not
+    have reverted. ``seen`` is the follow-up diagnosis, or None if the agent did not respond.
     """
     if seen is None:
-        message = "the diagnosis agent did not say whether the cause is gone: is it running?"
+        message = "the diagnosis agent did not confirm that the cause is gone; check that it is running"
         return Check(name=CAUSE_GONE, result=CheckResult.INCONCLUSIVE, message=message)
-    if (found := persisting(plan, seen, least)) is not None:
-        message = f"{found.cause} is {'still so' if found.cause is plan.cause else 'next'}: {found.summary}"
+    if (hypothesis := persisting(plan, seen, least)) is not None:
+        message = (
+            f"{hypothesis.cause} {'is still present' if hypothesis.cause is plan.cause else 'may affect new pods'}: "
+            f"{hypothesis.summary}"
+        )
         return Check(name=CAUSE_GONE, result=CheckResult.FAIL, message=message[:1024])
     return Check(name=CAUSE_GONE, result=CheckResult.PASS, message=f"no sign of {plan.cause} since the change")
 
 
 def persisting(plan: Plan, seen: Diagnosis, least: int) -> Hypothesis | None:
-    """What is found at the plan's object: its cause, or what the next pod meets."""
-    held = (h for h in seen.hypotheses if h.cause in {plan.cause, *_NEXT} and h.confidence >= least)
-    return next((h for h in held if h.object is not None and _place(h.object) == _place(plan.object)), None)
+    """Return a hypothesis that the plan's object still has the plan's cause or a startup problem, or None."""
+    candidates = (h for h in seen.hypotheses if h.cause in {plan.cause, *_STARTUP_CAUSES} and h.confidence >= least)
+    return next(
+        (h for h in candidates if h.object is not None and _get_identity(h.object) == _get_identity(plan.object)), None
+    )
 
 
-def _place(ref: TargetRef) -> tuple[str, str | None, str]:
+def _get_identity(ref: TargetRef) -> tuple[str, str | None, str]:
     return ref.kind, ref.namespace, ref.name

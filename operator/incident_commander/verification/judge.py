@@ -1,7 +1,7 @@
-"""Pass, Fail or Inconclusive: the verdict over a window.
+"""The verification verdict over a time window: Pass, Fail or Inconclusive.
 
-The window is longer than rule ``for`` + scrape + rollout, and only its end can prove success: an alert also
-falls silent for a minute while a new pod starts, before it crashes again. Failure may be certain earlier.
+The window is longer than the rule's ``for`` + scrape interval + rollout. Success is declared only at its end, because
+an alert can clear briefly before a new pod crashes again. Failure can be declared earlier.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ from incident_commander.evidence.health.course import Course
 from incident_commander.verification.observation import ALERT_RESOLVED, Observation
 
 PATIENCE = timedelta(minutes=5)
-"""What cannot be measured at the window's end is tried for so much longer, a window at most: Prometheus may restart."""
+"""Extra time for inconclusive checks, for example while Prometheus restarts. Capped at one window."""
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """``result`` None: not decided yet, look again in ``again_seconds``."""
+    """A verification verdict. If ``result`` is None, poll again in ``again_seconds``."""
 
     result: CheckResult | None
     message: str
@@ -30,53 +30,62 @@ class Verdict:
 def judge(
     plan: VerificationPlan, observation: Observation, *, started_at: datetime, now: datetime, helped: bool = False
 ) -> Verdict:
-    """The verdict at ``now`` on a change made at ``started_at``. ``helped``: the workload was well for a while since.
+    """Return the verdict at ``now`` for a change made at ``started_at``.
 
-    Before the window's end only a failure for good counts, and only after the settling time. At its end any
-    failing check is Fail, else any that stays inconclusive (or having no check at all) is Inconclusive, else Pass.
-    Where nothing but the alert is left of it and the workload is healthy, one more window is waited for, since
-    rules look back; then it is Inconclusive: taking back what made a workload healthy would be worse than asking.
-    A workload that is on its way has that second window, too, and a rollout that still advances then is Inconclusive.
+    During the window, only a permanent failure after the settling time is decisive. At its end, any failed check gives
+    Fail; otherwise an inconclusive check, or no checks at all, gives Inconclusive; otherwise Pass.
+
+    A healthy workload whose alert still fires gets a second window, because alert rules cover past data. The result is
+    then Inconclusive, since undoing a working fix is worse than escalating. A recovering workload also gets a second
+    window, after which a progressing rollout is Inconclusive. ``helped`` means that the workload was healthy for a
+    while after the change.
     """
     settled_at = started_at + timedelta(seconds=min(plan.settle_seconds, plan.window_seconds))
     ends_at = started_at + timedelta(seconds=plan.window_seconds)
     if now < ends_at:
         if observation.failed_for_good and now >= settled_at:
-            return Verdict(CheckResult.FAIL, _list(observation, CheckResult.FAIL) or "the workload failed for good")
-        left = ends_at - now
-        return _look_again(plan, left, f"measuring for another {left.total_seconds():.0f} s")
+            return Verdict(
+                CheckResult.FAIL, _format_checks(observation, CheckResult.FAIL) or "the workload failed permanently"
+            )
+        remaining = ends_at - now
+        return _poll_again(plan, remaining, f"verifying for another {remaining.total_seconds():.0f} s")
     window = timedelta(seconds=plan.window_seconds)
-    if _may_get_well(observation, helped):
+    if _may_recover(observation, helped):
         if now < ends_at + window:
-            return _look_again(plan, ends_at + window - now, "not healthy yet, and nothing fails")
+            return _poll_again(plan, ends_at + window - now, "waiting for the workload to become healthy")
         if observation.course is Course.ADVANCING:
             return Verdict(
-                CheckResult.INCONCLUSIVE, f"its rollout still goes on: {_list(observation, CheckResult.FAIL)}"
+                CheckResult.INCONCLUSIVE,
+                f"the rollout is still in progress: {_format_checks(observation, CheckResult.FAIL)}",
             )
     if observation.fails_only(ALERT_RESOLVED):
         if now < ends_at + window:
-            return _look_again(plan, ends_at + window - now, "healthy, and the alert lingers")
+            return _poll_again(plan, ends_at + window - now, "the workload is healthy; waiting for the alert to clear")
         alert = next(check.message for check in observation.checks if check.name == ALERT_RESOLVED)
-        return Verdict(CheckResult.INCONCLUSIVE, f"healthy, and yet {alert}")
+        return Verdict(CheckResult.INCONCLUSIVE, f"the workload is healthy, but {alert}")
     if not observation.checks:
-        return Verdict(CheckResult.INCONCLUSIVE, "there was nothing to measure success by")
-    if failed := _list(observation, CheckResult.FAIL):
+        return Verdict(CheckResult.INCONCLUSIVE, "no checks were available to verify the fix")
+    if failed := _format_checks(observation, CheckResult.FAIL):
         return Verdict(CheckResult.FAIL, failed)
-    if unknown := _list(observation, CheckResult.INCONCLUSIVE):
-        left = ends_at + min(window, PATIENCE) - now
-        return _look_again(plan, left, unknown) if left > timedelta() else Verdict(CheckResult.INCONCLUSIVE, unknown)
-    return Verdict(CheckResult.PASS, _list(observation, CheckResult.PASS))
+    if unknown := _format_checks(observation, CheckResult.INCONCLUSIVE):
+        remaining = ends_at + min(window, PATIENCE) - now
+        return (
+            _poll_again(plan, remaining, unknown)
+            if remaining > timedelta()
+            else Verdict(CheckResult.INCONCLUSIVE, unknown)
+        )
+    return Verdict(CheckResult.PASS, _format_checks(observation, CheckResult.PASS))
 
 
-def _look_again(plan: VerificationPlan, left: timedelta, message: str) -> Verdict:
-    return Verdict(None, message, max(min(float(plan.poll_seconds), left.total_seconds()), 0.05))
+def _poll_again(plan: VerificationPlan, remaining: timedelta, message: str) -> Verdict:
+    return Verdict(None, message, max(min(float(plan.poll_seconds), remaining.total_seconds()), 0.05))
 
 
-def _may_get_well(observation: Observation, helped: bool) -> bool:
-    """Pods that merely start, or are missing, are no failure of a change under which all of them were well."""
-    hopeful = (Course.ADVANCING, Course.RESTARTED, *([Course.WAITING] if helped else []))
-    return observation.ill_with_the_change and not observation.failed_for_good and observation.course in hopeful
+def _may_recover(observation: Observation, helped: bool) -> bool:
+    """Return True if the workload may still recover. Starting or missing pods qualify only if the fix had helped."""
+    recovering = (Course.ADVANCING, Course.RESTARTED, *([Course.WAITING] if helped else []))
+    return observation.ill_with_the_change and not observation.failed_for_good and observation.course in recovering
 
 
-def _list(observation: Observation, result: CheckResult) -> str:
+def _format_checks(observation: Observation, result: CheckResult) -> str:
     return "; ".join(f"{check.name}: {check.message}" for check in observation.checks if check.result is result)

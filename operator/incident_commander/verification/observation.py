@@ -1,4 +1,4 @@
-"""What was measured once, check by check, before it is judged."""
+"""The check results of one verification poll."""
 
 from __future__ import annotations
 
@@ -32,41 +32,41 @@ class Observation:
     checks: tuple[Check, ...]
     failed_for_good: bool = False
     changed_since: str = ""
-    """Who made something else of what was written, or wrote it before we could: it is theirs now."""
+    """The client that overwrote the change, or made it before the executor did, and now owns the fields."""
     course: Course = Course.FAILING
-    """Of a workload that is not healthy."""
+    """The trend of an unhealthy workload."""
     released_by: str = ""
-    """Who has changed what its pods are made of since, beside what was written."""
+    """The client that has changed other parts of the pod template since the write."""
     scaled_to_zero: bool = False
-    """It is healthy, since it has no pod that could be ill."""
+    """True if the workload is healthy only because it has no pods."""
     has_new_ready_pod: bool = False
     """Whether a pod of the target has started since the write and is ready."""
 
     def result(self, name: str) -> CheckResult | None:
-        """Of the check with that name; None: it was not made."""
+        """Return the result of the named check, or None if it did not run."""
         return next((check.result for check in self.checks if check.name == name), None)
 
     @property
     def ill_with_the_change(self) -> bool:
-        """Whether the workload is not healthy though nobody has taken back what was written."""
+        """Whether the workload is unhealthy while the change is still applied."""
         return (
             self.result(WORKLOAD_HEALTHY) is CheckResult.FAIL and self.result(CHANGE_IN_PLACE) is not CheckResult.FAIL
         )
 
     def fails_only(self, name: str) -> bool:
-        """Whether the workload was measured healthy, and all that fails is the check with that name."""
+        """Return True if the workload is healthy and only the named check fails."""
         failing = {check.name for check in self.checks if check.result is CheckResult.FAIL}
         return failing == {name} and self.result(WORKLOAD_HEALTHY) is CheckResult.PASS
 
 
 def reverted(measured: Verification | None, attempt: Attempt) -> bool:
-    """Whether the attempt was seen not to be in place any more while it was measured."""
+    """Return True if verification found that the attempt's change was no longer applied."""
     checks = measured.checks if measured is not None and measured.attempt_id == attempt.id else []
     return Observation((*checks,)).result(CHANGE_IN_PLACE) is CheckResult.FAIL
 
 
 def alert_check(firing: bool | None, detail: str) -> Check:
-    """The alert check; ``firing`` None means that nobody could tell."""
+    """Build the AlertResolved check. ``firing`` is None if the alert's state is unknown."""
     if firing is None:
         return Check(name=ALERT_RESOLVED, result=CheckResult.INCONCLUSIVE, message=detail[:1024])
     result = CheckResult.FAIL if firing else CheckResult.PASS
@@ -74,23 +74,23 @@ def alert_check(firing: bool | None, detail: str) -> Check:
 
 
 def promql_check(check: PromQLCheck, samples: Sequence[float] | None, problem: str = "") -> Check:
-    """Every sample must satisfy the comparison; no sample, or no Prometheus, is Inconclusive."""
+    """Check that every sample satisfies the comparison. Missing data is Inconclusive."""
     if samples is None:
-        return _inconclusive(check, problem or "Prometheus could not be asked")
+        return _build_inconclusive_check(check, problem or "Prometheus could not be queried")
     if not samples:
-        return _inconclusive(check, f"no data for {check.query}")
+        return _build_inconclusive_check(check, f"no data for {check.query}")
     compare, threshold = _COMPARE[check.operator], Decimal(check.threshold)
     values = [Decimal(repr(sample)) for sample in samples]
     if any(value.is_nan() for value in values):
-        return _inconclusive(check, f"not a number among the samples of {check.query}")
-    wrong = [value for value in values if not compare(value, threshold)]
-    shown = ", ".join(str(value) for value in (wrong or values)[:3])
-    wanted = f"{check.operator} {check.threshold}"
-    if wrong:
-        message = f"{len(wrong)} of {len(values)} samples are not {wanted}: {shown}"
+        return _build_inconclusive_check(check, f"the query returned NaN: {check.query}")
+    violations = [value for value in values if not compare(value, threshold)]
+    examples = ", ".join(str(value) for value in (violations or values)[:3])
+    condition = f"{check.operator} {check.threshold}"
+    if violations:
+        message = f"{len(violations)} of {len(values)} samples are not {condition}: {examples}"
         return Check(name=check.name, result=CheckResult.FAIL, message=message)
-    return Check(name=check.name, result=CheckResult.PASS, message=f"all {len(values)} samples {wanted}: {shown}")
+    return Check(name=check.name, result=CheckResult.PASS, message=f"all {len(values)} samples {condition}: {examples}")
 
 
-def _inconclusive(check: PromQLCheck, message: str) -> Check:
+def _build_inconclusive_check(check: PromQLCheck, message: str) -> Check:
     return Check(name=check.name, result=CheckResult.INCONCLUSIVE, message=message[:1024])
