@@ -1,4 +1,4 @@
-"""Decides and records: reconciles an Incident by gather → decide → record. Never touches a workload.
+"""The coordinator reconciles an Incident's status: gather → decide → record. It never modifies a workload.
 
-Only ``runtime`` and the simulated cluster start it. It sees the outside through ports.
+Only ``runtime`` and the simulated cluster start it. It reaches external systems through ports.
 """

@@ -1,8 +1,7 @@
-"""What an ended Incident cost is worked out when it is over, again after a recurrence, and a record is kept.
+"""Impact calculation and history records for finished Incidents.
 
-Where a person takes back later what was done, the record is corrected; what it had cost stays as it is.
-
-Nobody waits for it: it has a queue of its own, and asks Prometheus about one Incident at a time.
+The impact is recalculated after a recurrence. A later undo by a user updates the record but not the impact. This work
+has its own queue, so it never delays remediation, and it queries Prometheus for one Incident at a time.
 """
 
 from __future__ import annotations
@@ -35,18 +34,18 @@ from incident_commander.history.words.story import began_at
 from incident_commander.ports import Clock, Cluster, Metrics, PatchType, Telemetry, Uncounted
 
 PATIENCE = timedelta(hours=1)
-"""How long the alerts of an Incident that was left to people may go on: then what it cost until now is told."""
-_LATE = timedelta(days=1)
-"""What ended longer ago was over before this release, and its series may be gone."""
+"""How long to wait for an escalated Incident's alerts to resolve before recording the impact so far."""
+_MAX_AGE = timedelta(days=1)
+"""Older Incidents are skipped: they predate this feature, and their time series may have expired."""
 _RECHECK_SECONDS = 60.0
 """Polling interval while the alerts are resolved but recovery is not confirmed."""
-_NOT_TOUCHED = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
+_UNEXECUTED_OUTCOMES = frozenset({Outcome.RECOMMENDED, Outcome.EXPIRED, Outcome.REJECTED})
 
 _log = structlog.get_logger(__name__)
 
 
 def accounts_interest(body: Mapping[str, Any]) -> object:
-    """Ended Incidents whose impact is not known, with whether their alerts go on, and those that a person undid."""
+    """Return the fields whose change requires a new impact or record, or None if there is nothing to do."""
     status, spec = body.get("status") or {}, body.get("spec") or {}
     if status.get("phase") not in [phase for phase in Phase if phase.terminal]:
         return None
@@ -70,7 +69,7 @@ def _get_increase(before: Estimate | None, after: Estimate | None) -> float:
 
 
 class Accounts:
-    """Reconciles one ended Incident at a time."""
+    """Records the impact of one finished Incident at a time."""
 
     def __init__(
         self,
@@ -85,30 +84,30 @@ class Accounts:
         self._metrics = metrics
         self._clock = clock
         self._records = Records(cluster, operator_namespace)
-        self._one = asyncio.Lock()
+        self._lock = asyncio.Lock()
 
     def interest(self, body: Mapping[str, Any]) -> object:
-        """As ``accounts_interest``, but none in what ended too long ago: that would be looked at for ever."""
+        """Return ``accounts_interest``, or None for an old Incident, which would otherwise be requeued forever."""
         finished = fields.moment(body, "status", "finishedAt")
-        return accounts_interest(body) if finished is not None and self._clock.now() - finished <= _LATE else None
+        return accounts_interest(body) if finished is not None and self._clock.now() - finished <= _MAX_AGE else None
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """Work out what it cost, once it is over, or correct its record; answers in how many seconds to look again.
+        """Calculate the Incident's impact or update its record, and return the requeue delay in seconds.
 
         Raises ``ClusterError``.
         """
-        async with self._one:
+        async with self._lock:
             try:
                 incident = Incident.model_validate(await self._cluster.get(kinds.INCIDENT, namespace, name))
             except (NotFound, ValidationError):
                 return None
             status, now = incident.status, self._clock.now()
             began, finished = began_at(incident), status.finished_at
-            if not status.phase.terminal or began is None or finished is None or now - finished > _LATE:
+            if not status.phase.terminal or began is None or finished is None or now - finished > _MAX_AGE:
                 return None
             if status.impact is not None and not _is_impact_outdated(incident.to_json()):
                 if taken_back(incident) is not None and LABEL_RESTORED not in incident.metadata.labels:
-                    await self._record(incident, status.impact, await self._profile(incident))
+                    await self._store_record(incident, status.impact, await self._read_profile(incident))
                 return None
             return await self._settle(incident, began, (finished + PATIENCE - now).total_seconds())
 
@@ -116,32 +115,38 @@ class Accounts:
         """Write the impact once recovery is confirmed or the wait has run out; else return the requeue delay."""
         resolved, verified = get_alerts_end(incident), get_verified_end(incident)
         if resolved is None and verified is None and seconds_left > 0:
-            return seconds_left  # if its alerts are over sooner, the watch says so
-        doubt = ""
+            return seconds_left  # The watch requeues earlier if the alerts resolve.
+        unconfirmed_reason = ""
         if resolved is not None:
             if verified is None:
-                doubt = await find_failed_check(self._cluster, self._metrics, self._clock, incident)
-            if doubt and seconds_left > 0 and incident.status.outcome is not Outcome.INCONCLUSIVE:
+                unconfirmed_reason = await find_failed_check(self._cluster, self._metrics, self._clock, incident)
+            if unconfirmed_reason and seconds_left > 0 and incident.status.outcome is not Outcome.INCONCLUSIVE:
                 return min(seconds_left, _RECHECK_SECONDS)
-            doubt = doubt or await find_scrape_gap(self._metrics, incident)
-        until = (None if doubt else resolved) or verified or self._clock.now()
-        await self._write(incident, began, max(until, resolved or began, began), doubt)
+            unconfirmed_reason = unconfirmed_reason or await find_scrape_gap(self._metrics, incident)
+        until = (None if unconfirmed_reason else resolved) or verified or self._clock.now()
+        await self._write_impact(incident, began, max(until, resolved or began, began), unconfirmed_reason)
         return None
 
-    async def _write(self, incident: Incident, began: datetime, until: datetime, doubt: str) -> None:
-        profile = await self._profile(incident)
+    async def _write_impact(
+        self, incident: Incident, began: datetime, until: datetime, unconfirmed_reason: str
+    ) -> None:
+        profile = await self._read_profile(incident)
         gap: list[str] = []
         try:
             signals = await service_signals(self._metrics, incident.spec.target_ref, began, until, profile)
         except MetricsUnavailable as error:
-            _log.warning("What an Incident cost is told by its alert alone", incident=incident.key, error=str(error))
+            _log.warning(
+                "Prometheus is unavailable; estimating impact from alerts only", incident=incident.key, error=str(error)
+            )
             signals, gap = Signals(1), [f"Prometheus: {error}"[:1024]]
-        if doubt:
-            gap.append(f"The end of the outage was not measured: {doubt}"[:1024])
+        if unconfirmed_reason:
+            gap.append(f"The end of the outage was not measured: {unconfirmed_reason}"[:1024])
         cost = impact(began, until, signals, profile, alerted=bool(incident.spec.alerts))
-        cost = cost.model_copy(update={"unknown": [*cost.unknown, *gap], "end_unconfirmed": bool(doubt) or None})
+        cost = cost.model_copy(
+            update={"unknown": [*cost.unknown, *gap], "end_unconfirmed": bool(unconfirmed_reason) or None}
+        )
         status = incident.status.model_copy(update={"impact": cost})
-        await self._record(incident.model_copy(update={"status": status}), cost, profile)
+        await self._store_record(incident.model_copy(update={"status": status}), cost, profile)
         previous = incident.status.impact or Impact(since=began, until=began)
         removed = dict.fromkeys(previous.to_json())
         await self._cluster.patch(
@@ -161,17 +166,17 @@ class Accounts:
             money.unit if money is not None else "",
         )
 
-    async def _record(self, incident: Incident, cost: Impact, profile: ServiceProfile | None) -> None:
-        """Under its UID: a second time it takes the place of the first."""
-        record = record_of(incident, cost, profile, followed=await self._followed(incident))
+    async def _store_record(self, incident: Incident, cost: Impact, profile: ServiceProfile | None) -> None:
+        """Store the history record, replacing any earlier one with the same UID."""
+        record = record_of(incident, cost, profile, followed=await self._was_recommendation_applied(incident))
         if record is not None:
             try:
                 await self._records.add(record)
             except Forbidden as error:
-                _log.warning("No record of ended Incidents is kept", error=str(error))
+                _log.warning("No permission to store the Incident's history record", error=str(error))
 
-    async def _profile(self, incident: Incident) -> ServiceProfile | None:
-        """The one of its target. An installation without the resource, or the right to read it, has none."""
+    async def _read_profile(self, incident: Incident) -> ServiceProfile | None:
+        """Read the target's ServiceProfile. Return None if there is none, or the CRD or the permission is missing."""
         ref = incident.spec.target_ref
         kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
         if ref is None or kind is None or ref.namespace is None:
@@ -180,24 +185,24 @@ class Accounts:
             stored = await self._cluster.list(kinds.SERVICE_PROFILE, ref.namespace)
         except (NotFound, Forbidden):
             return None
-        known = []
-        for one in stored:
+        profiles = []
+        for obj in stored:
             try:
-                known.append(ServiceProfile.model_validate(one))
+                profiles.append(ServiceProfile.model_validate(obj))
             except ValidationError as error:
-                _log.warning("A ServiceProfile is not understood", profile=fields.name(one), error=str(error))
-        if not known:
+                _log.warning("Skipping an invalid ServiceProfile", profile=fields.name(obj), error=str(error))
+        if not profiles:
             return None
         try:
             labels = fields.strings(await self._cluster.get(kind, ref.namespace, ref.name), "metadata", "labels")
         except (NotFound, Forbidden):
             labels = {}
-        return profile_of(ref, labels, known)
+        return profile_of(ref, labels, profiles)
 
-    async def _followed(self, incident: Incident) -> bool | None:
-        """Whether people did what was recommended: the target shows it."""
+    async def _was_recommendation_applied(self, incident: Incident) -> bool | None:
+        """Return whether the recommended fix was applied manually, or None if unknown or not applicable."""
         plan = incident.status.plan
-        if incident.status.outcome not in _NOT_TOUCHED or plan is None:
+        if incident.status.outcome not in _UNEXECUTED_OUTCOMES or plan is None:
             return None
         steps = [step for step in plan.steps if step.verb is not Verb.NONE]
         try:

@@ -1,4 +1,4 @@
-"""Whether the alerts of an Incident are over, and whether that says anything about the workload."""
+"""The AlertResolved check, which distinguishes a resolved alert from missing data."""
 
 from __future__ import annotations
 
@@ -14,53 +14,57 @@ from incident_commander.evidence.scraping import lost_source
 from incident_commander.ports import Metrics
 from incident_commander.verification.observation import alert_check
 
-_NAMES = 10
+_MAX_ALERT_NAMES = 10
 
 
 async def alerts_over(
     metrics: Metrics | None, alerts: Sequence[Alert], target: TargetRef | None, now: datetime
 ) -> Check:
-    """Passes when no condition holds any more, and somebody who measures it says so.
+    """Check that every alert has resolved.
 
-    That is Prometheus, where it has evaluated the alert, else Alertmanager. Either is silent as well when what the
-    alert is made of is no longer scraped: then nobody can tell.
+    The source is Prometheus if it evaluates the alert, otherwise Alertmanager. An alert also disappears when its
+    metrics are no longer scraped; the result is then Inconclusive.
     """
-    distinct = _distinct(alerts)
+    distinct = _deduplicate(alerts)
     if metrics is None:
-        return _by_alertmanager(distinct, "no Prometheus is configured")
-    unheard = []
+        return _check_alertmanager(distinct, "no Prometheus is configured")
+    unevaluated = []
     try:
         for alert in distinct:
             history = await history_of(metrics, alert, target, now)
-            if holding := active(history, now):
-                states = {series.labels.get("alertstate", "") for series in holding}
+            if active_series := active(history, now):
+                states = {series.labels.get("alertstate", "") for series in active_series}
                 return alert_check(True, f"{alert.name} is still {'firing' if 'firing' in states else 'pending'}")
             if presence(history, now) is Presence.UNHEARD:
-                unheard.append(alert)
+                unevaluated.append(alert)
         for alert in distinct:
             if lost := await lost_source(metrics, alert, target, now):
-                return alert_check(None, f"the silence of {alert.name} proves nothing: {lost}")
+                return alert_check(None, f"cannot confirm that {alert.name} resolved: {lost}")
     except MetricsUnavailable as error:
-        return alert_check(None, f"whether {_names(distinct)} still fires is not known: {error}")
-    return _by_alertmanager(unheard, "this Prometheus does not evaluate it") if unheard else _over(distinct)
+        return alert_check(None, f"cannot determine whether {_format_names(distinct)} is still firing: {error}")
+    return (
+        _check_alertmanager(unevaluated, "this Prometheus does not evaluate it")
+        if unevaluated
+        else _build_resolved_check(distinct)
+    )
 
 
-def _by_alertmanager(alerts: Sequence[Alert], why: str) -> Check:
-    doubtful = next((alert for alert in alerts if not proves_end(alert)), None)
-    if doubtful is None:
-        return _over(alerts)
-    return alert_check(None, f"nobody has measured that {doubtful.name} is over, and {why}")
+def _check_alertmanager(alerts: Sequence[Alert], reason: str) -> Check:
+    unconfirmed = next((alert for alert in alerts if not proves_end(alert)), None)
+    if unconfirmed is None:
+        return _build_resolved_check(alerts)
+    return alert_check(None, f"Alertmanager has not confirmed that {unconfirmed.name} resolved, and {reason}")
 
 
-def _over(alerts: Sequence[Alert]) -> Check:
-    return alert_check(False, f"over: {_names(alerts)}")
+def _build_resolved_check(alerts: Sequence[Alert]) -> Check:
+    return alert_check(False, f"resolved: {_format_names(alerts)}")
 
 
-def _names(alerts: Sequence[Alert]) -> str:
+def _format_names(alerts: Sequence[Alert]) -> str:
     return ", ".join(sorted({alert.name for alert in alerts}))
 
 
-def _distinct(alerts: Sequence[Alert]) -> list[Alert]:
-    """At most ten, one for each alert name: those whose end nobody has proven first."""
-    one_each = {alert.name: alert for alert in sorted(alerts, key=proves_end, reverse=True)}
-    return sorted(one_each.values(), key=proves_end)[:_NAMES]
+def _deduplicate(alerts: Sequence[Alert]) -> list[Alert]:
+    """Return one alert per name, at most ten, preferring alerts that are not confirmed as resolved."""
+    by_name = {alert.name: alert for alert in sorted(alerts, key=proves_end, reverse=True)}
+    return sorted(by_name.values(), key=proves_end)[:_MAX_ALERT_NAMES]

@@ -1,6 +1,6 @@
-"""Which Incidents are archived: what is long over for everybody costs nothing more, however much is kept.
+"""Archiving of finished Incidents, so that retained history does not slow down the operator.
 
-A label says so, and who starts lists the others only. The watch tells of every change of both.
+Archived Incidents have a label that excludes them from the list at startup. The watch still reports their changes.
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ from incident_commander.intake.known import known_incident
 from incident_commander.ports import Cluster, Object, PatchType
 
 REST = timedelta(hours=1)
-"""How long an Incident and its alerts are over before it is archived."""
+"""Time between the end of an Incident and its alerts, and its archiving."""
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """An Incident that is to be archived, or no longer. ``version`` is what it was judged by."""
+    """A pending change of the archived label. ``version`` is the resourceVersion that it is based on."""
 
     namespace: str
     name: str
@@ -33,37 +33,43 @@ class Change:
 
 
 def over_since(incident: Object, stored: Collection[tuple[str, str]], now: datetime) -> datetime | None:
-    """When the Incident (as JSON) ended, if what guards may still ask of its attempts is ``stored`` apart (UID, id).
+    """Return the Incident's finish time if all its relevant attempts are in ``stored``, as (UID, id).
 
-    None also for one that cannot be understood.
+    Return None otherwise, or if the Incident cannot be parsed.
     """
-    return fields.moment(incident, "status", "finishedAt") if _unstored(incident, stored, now) == [] else None
+    return (
+        fields.moment(incident, "status", "finishedAt")
+        if _list_unstored_attempts(incident, stored, now) == []
+        else None
+    )
 
 
 def waits_to_be_stored(incident: Object, stored: Collection[tuple[str, str]], now: datetime, home: str) -> bool:
-    """Whether the Incident (as JSON) has ended, and guards would miss an attempt of it if it were archived.
+    """Return True if archiving this finished Incident would hide one of its attempts from the guards.
 
     ``home`` is the operator's namespace.
     """
-    return bool(_missed(incident, stored, now, home))
+    return bool(_list_unreachable_attempts(incident, stored, now, home))
 
 
-def _missed(
-    incident: Object, stored: Collection[tuple[str, str]], now: datetime, home: str
+def _list_unreachable_attempts(
+    incident: Object, stored: Collection[tuple[str, str]], now: datetime, operator_namespace: str
 ) -> list[PastAttempt] | None:
-    """Those of ``_unstored`` that nobody would look up."""
-    found = _unstored(incident, stored, now)
-    return found and [past for past in found if not can_be_looked_up(incident, past, home, now)]
+    """Return the unstored attempts that a label query would not find either."""
+    unstored = _list_unstored_attempts(incident, stored, now)
+    return unstored and [past for past in unstored if not can_be_looked_up(incident, past, operator_namespace, now)]
 
 
-def _unstored(incident: Object, stored: Collection[tuple[str, str]], now: datetime) -> list[PastAttempt] | None:
-    """Its attempts that matter, and are known from it alone; None where it goes on, or cannot be understood."""
+def _list_unstored_attempts(
+    incident: Object, stored: Collection[tuple[str, str]], now: datetime
+) -> list[PastAttempt] | None:
+    """Return the relevant attempts missing from ``stored``, or None if the Incident is open or cannot be parsed."""
     phase = fields.text(incident, "status", "phase")
     if phase not in list(Phase) or not Phase(phase).terminal:
         return None
-    attempts, trouble = past_attempts(incident)
-    found = [past for past in attempts if matters(past, now) and (past.incident_uid, past.attempt.id) not in stored]
-    return None if trouble else found
+    attempts, problem = past_attempts(incident)
+    unstored = [past for past in attempts if matters(past, now) and (past.incident_uid, past.attempt.id) not in stored]
+    return None if problem else unstored
 
 
 def needed_change(
@@ -73,34 +79,36 @@ def needed_change(
     now: datetime,
     home: str = OPERATOR_NAMESPACE,
 ) -> Change | None:
-    """None where the label of the Incident (as JSON) is right. ``busy``: what the executor still has to do, if any.
+    """Return the required change of the archived label, or None if the label is correct.
 
-    One that was made again from the audit record has it from the beginning: nobody acts on it.
+    ``busy`` returns the executor's pending work, if any. An Incident restored from the audit log is always archived.
     """
     labels = fields.strings(incident, "metadata", "labels")
-    known = _missed(incident, stored, now, home) == []
-    wanted = LABEL_RESTORED in labels or (known and _at_rest(incident, now) and busy(incident) is None)
-    if wanted == (LABEL_ARCHIVED in labels):
+    attempts_reachable = _list_unreachable_attempts(incident, stored, now, home) == []
+    should_archive = LABEL_RESTORED in labels or (
+        attempts_reachable and _is_idle(incident, now) and busy(incident) is None
+    )
+    if should_archive == (LABEL_ARCHIVED in labels):
         return None
     version = fields.text(incident, "metadata", "resourceVersion")
-    return Change(fields.namespace(incident), fields.name(incident), version, wanted)
+    return Change(fields.namespace(incident), fields.name(incident), version, should_archive)
 
 
-def _at_rest(incident: Object, now: datetime) -> bool:
-    """Whether nobody but people will ask for one that has ended, as far as can be seen."""
-    at = fields.moment(incident, "status", "finishedAt")
-    if at is None or known_incident(incident).listens:
+def _is_idle(incident: Object, now: datetime) -> bool:
+    """Return True if a finished Incident has been inactive long enough and has no pending undo."""
+    finished_at = fields.moment(incident, "status", "finishedAt")
+    if finished_at is None or known_incident(incident).listens:
         return False
     attempts = fields.items(incident, "status", "execution", "attempts")
-    stands = bool(attempts) and fields.text(attempts[-1], "outcome") == StepOutcome.APPLIED
-    if stands and fields.mapping(incident, "spec", "undo"):
+    applied = bool(attempts) and fields.text(attempts[-1], "outcome") == StepOutcome.APPLIED
+    if applied and fields.mapping(incident, "spec", "undo"):
         return False
     resolved = (fields.moment(alert, "endsAt") for alert in fields.items(incident, "spec", "alerts"))
-    return now - max([at, *(end for end in resolved if end is not None)]) >= REST
+    return now - max([finished_at, *(end for end in resolved if end is not None)]) >= REST
 
 
 async def change(cluster: Cluster, one: Change) -> None:
-    """Set or take away the label. Raises ``ClusterError``: Conflict where the Incident changed meanwhile."""
+    """Set or remove the archived label. Raises ``ClusterError``, or ``Conflict`` if the Incident has changed."""
     labels = {LABEL_ARCHIVED: "true" if one.archived else None}
     await cluster.patch(
         kinds.INCIDENT,

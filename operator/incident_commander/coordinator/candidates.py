@@ -1,4 +1,4 @@
-"""What a model chooses from: workloads that an Incident may be about, and past texts that it may be like."""
+"""Options offered to a language model: candidate target workloads and similar imported incidents."""
 
 from __future__ import annotations
 
@@ -18,26 +18,28 @@ from incident_commander.ports.cluster import pages
 
 
 async def candidates(cluster: Cluster, incident: Incident, operator_namespace: str) -> list[TargetRef]:
-    """Those of its namespace; of all where its alerts do not even name that. Raises ``ClusterError``."""
+    """List likely targets in the Incident's namespace, or cluster-wide if it has none. Raises ``ClusterError``."""
     namespace = incident.metadata.namespace
-    where = None if namespace == operator_namespace else namespace
-    found = []
+    scope = None if namespace == operator_namespace else namespace
+    workloads = []
     for kind in WORKLOADS:
-        async for page in pages(cluster, kind, namespace=where):
+        async for page in pages(cluster, kind, namespace=scope):
             for stored in page:
-                name, place = (fields.text(stored, "metadata", key) for key in ("name", "namespace"))
-                found.append(TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=place, name=name))
-    return likeliest(incident, found)
+                name, workload_namespace = (fields.text(stored, "metadata", key) for key in ("name", "namespace"))
+                workloads.append(
+                    TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=workload_namespace, name=name)
+                )
+    return likeliest(incident, workloads)
 
 
 async def compared(cluster: Cluster, incident: Incident, operator_namespace: str) -> list[Pattern]:
-    """It, and what people imported that has words in common with it. Raises ``ClusterError``."""
-    to = question_of(incident)
-    return comparable(to, await Imported(cluster, operator_namespace).read()) if to is not None else []
+    """Return the Incident's pattern and the imported patterns that share words with it. Raises ``ClusterError``."""
+    pattern = question_of(incident)
+    return comparable(pattern, await Imported(cluster, operator_namespace).read()) if pattern is not None else []
 
 
 async def health_of(cluster: Cluster, clock: Clock, target: TargetRef) -> WorkloadHealth:
-    """As the rules see it now."""
+    """Read the target and evaluate its current health."""
     evidence = await gather(
         target,
         cluster=cluster,

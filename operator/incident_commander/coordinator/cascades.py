@@ -1,4 +1,4 @@
-"""Whether an Incident is the effect of another open one, and waiting for that one. See ``intake.cascade``."""
+"""Detection of an Incident caused by another open Incident, and waiting for that root. See ``intake.cascade``."""
 
 from __future__ import annotations
 
@@ -22,9 +22,9 @@ from incident_commander.ports.cache import Remembered
 from incident_commander.ports.cluster import pages
 
 LONGEST_WAIT = timedelta(minutes=30)
-"""Then it is looked into by itself, whatever becomes of its root."""
-_LOOK_AGAIN_SECONDS = 15.0
-_KEPT_SECONDS, _NAMESPACES = 5.0, 64
+"""After this time an Incident is diagnosed independently, regardless of its root."""
+_POLL_SECONDS = 15.0
+_CACHE_SECONDS, _MAX_CACHED_NAMESPACES = 5.0, 64
 _KINDS = (
     kinds.POD,
     kinds.SERVICE,
@@ -37,23 +37,22 @@ _KINDS = (
 
 
 class Topologies:
-    """The links between the objects of each namespace, read when they are asked for, and kept for a moment.
-
-    Incidents of one trouble come together, and each asks for the same.
-    """
+    """A short-lived cache of the links between objects in each namespace, shared by the Incidents of one outage."""
 
     def __init__(self, cluster: Cluster, clock: Clock) -> None:
         self._cluster = cluster
         self._clock = clock
-        self._known: Remembered[str, tuple[Link, ...]] = Remembered(clock, _NAMESPACES, lambda _: _KEPT_SECONDS)
+        self._cache: Remembered[str, tuple[Link, ...]] = Remembered(
+            clock, _MAX_CACHED_NAMESPACES, lambda _: _CACHE_SECONDS
+        )
 
     def now(self) -> datetime:
-        """By the coordinator's clock."""
+        """Return the coordinator's current time."""
         return self._clock.now()
 
     async def links(self, namespace: str) -> tuple[Link, ...]:
-        """Raises ``ClusterError``."""
-        return await self._known.get(namespace, partial(self._read, namespace))
+        """Return the links in a namespace. Raises ``ClusterError``."""
+        return await self._cache.get(namespace, partial(self._read, namespace))
 
     async def _read(self, namespace: str) -> tuple[Link, ...]:
         return links({kind.resource: await self._cluster.list(kind, namespace) for kind in _KINDS})
@@ -62,18 +61,22 @@ class Topologies:
 async def read_effect(
     cluster: Cluster, topologies: Topologies, incident: Incident, operator_namespace: str
 ) -> Effect | None:
-    """What it is the effect of. None also where that cannot be read: then nothing waits.
+    """Find the open Incident that caused this one. Return None if there is none or a read fails.
 
-    Costs two lists of Incidents where nothing else is open at the time, else the topology of the namespace as well.
+    This lists Incidents twice, and reads the namespace's topology only if another Incident overlaps in time.
     """
-    member, namespace = _member(incident), incident.metadata.namespace or ""
+    member, namespace = _build_member(incident), incident.metadata.namespace or ""
     if member is None:
         return None
     try:
         now, others = topologies.now(), []
-        for place in dict.fromkeys((namespace, operator_namespace)):
-            async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, place):
-                others += [one for obj in page if (one := _open_member(obj, now)) and one.key != member.key]
+        for scope in dict.fromkeys((namespace, operator_namespace)):
+            async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, scope):
+                others += [
+                    candidate
+                    for obj in page
+                    if (candidate := _parse_open_member(obj, now)) and candidate.key != member.key
+                ]
         if not any(-CAUSE_TOLD_LATER <= member.began - other.began <= CAUSE_TOLD_BEFORE for other in others):
             return None
         return effect_of(member, others, await topologies.links(namespace))
@@ -82,26 +85,26 @@ async def read_effect(
 
 
 def wait_for_root(view: View) -> Transition | None:
-    """Stay Pending while the root's Incident is open; None: look into it now."""
+    """Keep the Incident Pending while its root is open. Return None if diagnosis should start."""
     incident, effect = view.incident, view.effect
     waiting = incident.status.cascade
     if effect is None or (waiting is not None and view.now - waiting.since >= LONGEST_WAIT):
         return None
     draft = Draft(incident, view.now)
     if waiting is None or waiting.incident != effect.root.key:
-        words = effect.words()[:1024]
+        description = effect.words()[:1024]
         since = waiting.since if waiting is not None else view.now
         target = incident.spec.target_ref
         draft.set(
             phase=Phase.PENDING,
             deadline=None,
             target=target.short[:256] if target is not None else "",
-            cascade=Cascade(incident=effect.root.key[:256], since=since, message=words),
-            message=f"waits for Incident {effect.root.key}, of which it is an effect"[:1024],
+            cascade=Cascade(incident=effect.root.key[:256], since=since, message=description),
+            message=f"waiting for Incident {effect.root.key}, the likely cause of this failure"[:1024],
         )
-        draft.condition(ConditionType.RESOLVED, False, Reason.EFFECT, words)
-        draft.tell(Reason.EFFECT, words)
-    return draft.done(requeue_seconds=_LOOK_AGAIN_SECONDS)
+        draft.condition(ConditionType.RESOLVED, False, Reason.EFFECT, description)
+        draft.tell(Reason.EFFECT, description)
+    return draft.done(requeue_seconds=_POLL_SECONDS)
 
 
 def may_have_late_root(incident: Incident, transition: Transition) -> bool:
@@ -116,30 +119,32 @@ def may_have_late_root(incident: Incident, transition: Transition) -> bool:
 
 
 def stop_waiting(view: View, draft: Draft) -> None:
-    """Say that it is looked into by itself now, where it waited before."""
+    """Add a timeline entry if the Incident was waiting for a root and is now diagnosed independently."""
     waiting = view.incident.status.cascade
     if waiting is not None:
-        why = "it waited long enough" if view.effect is not None else "that one is over, or no longer its cause"
-        draft.tell(Reason.EFFECT, f"no longer waits for Incident {waiting.incident}: {why}", event=False)
+        reason = "the wait timed out" if view.effect is not None else "it has finished or is no longer the cause"
+        draft.tell(Reason.EFFECT, f"no longer waiting for Incident {waiting.incident}: {reason}", event=False)
 
 
-def _open_member(obj: Object, now: datetime) -> Member | None:
-    """None for what has ended. What was handed to people a while ago has not: one call about a trouble is enough."""
+def _parse_open_member(obj: Object, now: datetime) -> Member | None:
+    """Return a cascade member for an open Incident. A recent escalation is included, to avoid a second page."""
     try:
         incident = Incident.model_validate(obj)
     except ValidationError:
         return None
     status = incident.status
-    ended = status.finished_at
-    looked_after = status.phase is Phase.ESCALATED and ended is not None and now - ended < LONGEST_WAIT
-    gone = (status.phase.terminal and not looked_after) or incident.metadata.deletion_timestamp is not None
-    return None if gone else _member(incident)
+    finished_at = status.finished_at
+    recently_escalated = (
+        status.phase is Phase.ESCALATED and finished_at is not None and now - finished_at < LONGEST_WAIT
+    )
+    inactive = (status.phase.terminal and not recently_escalated) or incident.metadata.deletion_timestamp is not None
+    return None if inactive else _build_member(incident)
 
 
-def _member(incident: Incident) -> Member | None:
-    """None without a target, or when none of its alerts fires; while a fix is measured they may be over already."""
-    ref, measured = incident.spec.target_ref, incident.status.phase is Phase.VERIFYING
-    firing = [alert for alert in incident.spec.alerts if measured or alert.status is AlertStatus.FIRING]
+def _build_member(incident: Incident) -> Member | None:
+    """Build a cascade member, or None without a target or a firing alert. Resolved alerts apply while Verifying."""
+    ref, verifying = incident.spec.target_ref, incident.status.phase is Phase.VERIFYING
+    firing = [alert for alert in incident.spec.alerts if verifying or alert.status is AlertStatus.FIRING]
     if ref is None or not firing or incident.spec.storm:
         return None
     target = "/".join(part for part in (ref.kind, ref.namespace, ref.name) if part)

@@ -1,4 +1,4 @@
-"""Which Runbooks failed before, from the records of a year. It only changes which plan is proposed first."""
+"""Runbooks that failed in the past year. This only affects the order in which plans are proposed."""
 
 from __future__ import annotations
 
@@ -11,32 +11,36 @@ from incident_commander.history.records import month_of, months_until, read_reco
 from incident_commander.history.statistics import doubted
 from incident_commander.ports import Clock, Cluster
 
-_MOST = 32
-_AGAIN_SECONDS = 3600.0
-"""Records are many, and one more hardly changes what they say together."""
+_MAX_ENTRIES = 32
+_REFRESH_SECONDS = 3600.0
+"""Reading the records is expensive, and one more rarely changes the result."""
 
 _log = structlog.get_logger(__name__)
 
 
 class Experience:
-    """Counts now and then; what it says in between costs nothing."""
+    """A periodically refreshed cache of failed Runbooks by cause."""
 
     def __init__(self, cluster: Cluster, clock: Clock, operator_namespace: str) -> None:
         self._cluster = cluster
         self._clock = clock
         self._namespace = operator_namespace
-        self._doubted: Mapping[str, frozenset[str]] = {}
+        self._failed_runbooks: Mapping[str, frozenset[str]] = {}
 
     async def count(self) -> float:
-        """Answers the seconds after which to count again. Raises ``ClusterError``."""
+        """Refresh the cache and return the seconds until the next refresh. Raises ``ClusterError``."""
         try:
             records, _ = await read_records(self._cluster, self._namespace, months_until(month_of(self._clock.now())))
         except Forbidden as error:
-            _log.warning("What failed before is not known", error=str(error))
+            _log.warning(
+                "No permission to read the history; past failures will not affect plan ranking", error=str(error)
+            )
         else:
-            self._doubted = doubted(records)
-        return _AGAIN_SECONDS
+            self._failed_runbooks = doubted(records)
+        return _REFRESH_SECONDS
 
     def doubts(self) -> Sequence[str]:
-        """As ``IncidentStatus.doubts`` has them. Of all causes: plans are first asked for before one is known."""
-        return sorted(f"{cause}/{name}" for cause, names in self._doubted.items() for name in names)[:_MOST]
+        """Return the value for ``status.doubts``, for all causes: plans are requested before the cause is known."""
+        return sorted(f"{cause}/{name}" for cause, names in self._failed_runbooks.items() for name in names)[
+            :_MAX_ENTRIES
+        ]

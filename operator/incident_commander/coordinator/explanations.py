@@ -1,7 +1,6 @@
-"""Language models tell people about Incidents that have ended: what may lie behind them, and what happened.
+"""Optional language model explanations of finished Incidents: possible causes and a summary.
 
-Only where models are configured. It has a queue of its own, and comes after the end: nothing that could be done waits
-for it, and nothing is done by it.
+They run on their own queue after the Incident has finished, so they never delay or trigger remediation.
 """
 
 from __future__ import annotations
@@ -34,18 +33,18 @@ from incident_commander.llm.record import Exchange, digest, in_vain, open_to, re
 from incident_commander.ports import Clock, Cluster, PatchType
 
 PATIENCE = timedelta(minutes=30)
-"""How long after its end an Incident may still be explained: later nobody waits for it."""
+"""Maximum time after an Incident finishes in which it is still explained."""
 AGAIN = timedelta(minutes=5)
 BUSY_SECONDS = 10.0
-"""Until another look while a model is busy with another Incident: who waited inside would be taken for stuck."""
+"""Requeue delay while a model is busy with another Incident. Blocking instead would look like a stalled worker."""
 
 _log = structlog.get_logger(__name__)
 
 
 class Explanations:
-    """Reconciles one ended Incident at a time, and asks one thing at a time.
+    """Explains finished Incidents, with one model request at a time.
 
-    ``language``: of the team, as a language tag. ``operator_namespace`` has Incidents whose alerts name none.
+    ``language`` is the team's language tag. ``operator_namespace`` holds the Incidents whose alerts have no namespace.
     """
 
     def __init__(
@@ -61,16 +60,16 @@ class Explanations:
         self._cluster = cluster
         self._clock = clock
         self._models = models
-        self._inquiries = [one for one in inquiries if models.knows(one.task)]
-        self._around = Around(language)
+        self._inquiries = [inquiry for inquiry in inquiries if models.knows(inquiry.task)]
+        self._context = Around(language)
         self._operator_namespace = operator_namespace
-        self._one = asyncio.Lock()
-        self._later: dict[tuple[str, str], datetime] = {}
-        """By UID and task: when to ask again what nobody answered."""
-        self._kept = True
+        self._lock = asyncio.Lock()
+        self._retry_at: dict[tuple[str, str], datetime] = {}
+        """The earliest retry time by Incident UID and task."""
+        self._can_store = True
 
     def interest(self, body: Mapping[str, Any]) -> object:
-        """Incidents that ended lately, with what was answered about them."""
+        """Return the fields whose change triggers a reconcile, or None unless the Incident finished recently."""
         status = body.get("status") or {}
         if status.get("phase") not in [phase for phase in Phase if phase.terminal]:
             return None
@@ -80,75 +79,80 @@ class Explanations:
         return [status["finishedAt"], len(fields.items(status, "explanation", "answers"))]
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """Ask the next thing about it; answers in how many seconds to go on. Raises ``ClusterError``."""
-        if self._one.locked():
+        """Run the Incident's next model task and return the requeue delay in seconds. Raises ``ClusterError``."""
+        if self._lock.locked():
             return BUSY_SECONDS
-        async with self._one:
+        async with self._lock:
             try:
                 body = await self._cluster.get(kinds.INCIDENT, namespace, name)
                 incident = Incident.model_validate(body)
             except (NotFound, ValidationError):
                 return None
-            if self.interest(body) is None or not self._kept:
+            if self.interest(body) is None or not self._can_store:
                 return None
             now = self._clock.now()
-            due = [(self._later.get((incident.metadata.uid, one.task.name), now), one) for one in self._open(incident)]
+            due = [
+                (self._retry_at.get((incident.metadata.uid, pending.task.name), now), pending)
+                for pending in self._list_pending(incident)
+            ]
             if not due:
                 return None
             at, inquiry = min(due, key=lambda pair: pair[0])
             if at <= now:
-                await self._ask(incident, inquiry)
+                await self._run_inquiry(incident, inquiry)
             return max(0.0, (at - now).total_seconds())
 
-    def _open(self, incident: Incident) -> list[Inquiry[Any]]:
-        return [one for one in self._inquiries if open_to(incident, one) and one.fits(incident, self._around)]
+    def _list_pending(self, incident: Incident) -> list[Inquiry[Any]]:
+        return [
+            inquiry
+            for inquiry in self._inquiries
+            if open_to(incident, inquiry) and inquiry.fits(incident, self._context)
+        ]
 
-    async def _ask(self, incident: Incident, inquiry: Inquiry[Any]) -> None:
-        """Ask, and write down what came of it. What nobody answers is asked again later."""
+    async def _run_inquiry(self, incident: Incident, inquiry: Inquiry[Any]) -> None:
+        """Run one model task and store the result, or schedule a retry if it fails."""
         now, name = self._clock.now(), inquiry.task.name
-        self._later = {key: at for key, at in self._later.items() if at > now}
+        self._retry_at = {key: at for key, at in self._retry_at.items() if at > now}
         try:
-            found = await self._answered(incident, inquiry)
-            if found is not None:
-                await self._write(incident, found)
+            explanation = await self._query_model(incident, inquiry)
+            if explanation is not None:
+                await self._write(incident, explanation)
         except (NotAnswered, ClusterError) as error:
-            _log.warning(
-                "No language model is heard about an Incident", incident=incident.key, task=name, error=str(error)
-            )
+            _log.warning("Language model request failed", incident=incident.key, task=name, error=str(error))
             final = isinstance(error, NobodyAnswered) and error.final
-            self._later[incident.metadata.uid, name] = now + (PATIENCE if final else AGAIN)
+            self._retry_at[incident.metadata.uid, name] = now + (PATIENCE if final else AGAIN)
             if isinstance(error, NobodyAnswered) and error.calls:
-                with contextlib.suppress(ClusterError):  # the log has it
+                with contextlib.suppress(ClusterError):  # The failure is already logged.
                     await self._write(incident, in_vain(incident, error.calls))
         else:
-            # Where there was nothing to ask about there will be nothing.
-            self._later[incident.metadata.uid, name] = now + PATIENCE
+            # Do not retry a task that had no evidence.
+            self._retry_at[incident.metadata.uid, name] = now + PATIENCE
 
-    async def _answered(self, incident: Incident, inquiry: Inquiry[Any]) -> Explanation | None:
-        around = self._around
+    async def _query_model(self, incident: Incident, inquiry: Inquiry[Any]) -> Explanation | None:
+        context = self._context
         if inquiry is CLASSIFICATION:
-            around = replace(around, workloads=await candidates(self._cluster, incident, self._operator_namespace))
+            context = replace(context, workloads=await candidates(self._cluster, incident, self._operator_namespace))
         if inquiry is COMPARISON:
-            around = replace(around, patterns=await compared(self._cluster, incident, self._operator_namespace))
-        evidence = inquiry.evidence(incident, around)
+            context = replace(context, patterns=await compared(self._cluster, incident, self._operator_namespace))
+        evidence = inquiry.evidence(incident, context)
         if not evidence:
             return None
         critical = incident.spec.severity is Severity.CRITICAL
-        answered = await self._models.ask(
+        response = await self._models.ask(
             inquiry.task, evidence, critical=critical, namespace=incident.metadata.namespace
         )
-        taken = inquiry.take(answered.answer, answered.reply.model, incident, around)
-        if (guess := taken.fields.get("guess")) is not None:
-            taken = confirmed(guess, await health_of(self._cluster, self._clock, guess.target))
-        self._models.dropped(inquiry.task.name, answered.reply.model, len(taken.dropped))
-        reply = answered.reply
+        accepted = inquiry.take(response.answer, response.reply.model, incident, context)
+        if (guess := accepted.fields.get("guess")) is not None:
+            accepted = confirmed(guess, await health_of(self._cluster, self._clock, guess.target))
+        self._models.dropped(inquiry.task.name, response.reply.model, len(accepted.dropped))
+        reply = response.reply
         exchange = Exchange(
-            inquiry, digest(evidence), reply, reply.cost, self._clock.now(), answered.vain, answered.name
+            inquiry, digest(evidence), reply, reply.cost, self._clock.now(), response.vain, response.name
         )
-        return recorded(incident, exchange, taken, around)
+        return recorded(incident, exchange, accepted, context)
 
-    async def _write(self, incident: Incident, found: Explanation) -> None:
-        status = incident.status.model_copy(update={"explanation": found})
+    async def _write(self, incident: Incident, explanation: Explanation) -> None:
+        status = incident.status.model_copy(update={"explanation": explanation})
         stored = await self._cluster.patch(
             kinds.INCIDENT,
             incident.metadata.namespace,
@@ -158,7 +162,7 @@ class Explanations:
             subresource="status",
             field_manager=FIELD_MANAGER_COORDINATOR,
         )
-        if len(fields.items(stored, "status", "explanation", "answers")) < len(found.answers):
-            # Else each look at the same Incident would cost money again.
-            self._kept = False
-            _log.error("Explanations are not stored, so no more are asked for: bring the CRDs to this version")
+        if len(fields.items(stored, "status", "explanation", "answers")) < len(explanation.answers):
+            # Otherwise every reconcile would repeat the paid request.
+            self._can_store = False
+            _log.error("Disabling explanations because the API server does not store them; upgrade the CRDs")

@@ -1,4 +1,4 @@
-"""The coordinator's reads: what one decision needs, and no more."""
+"""The coordinator's reads, limited to the inputs of the current decision."""
 
 from __future__ import annotations
 
@@ -35,19 +35,19 @@ from incident_commander.ports import Clock, Cluster, Metrics, Object
 from incident_commander.verification.cause import is_asked
 from incident_commander.verification.observation import Observation
 
-_ACTING = frozenset({Phase.EXECUTING, Phase.VERIFYING})
-_MAY_BE_WELL = frozenset(
+_ACTING_PHASES = frozenset({Phase.EXECUTING, Phase.VERIFYING})
+_RECOVERABLE_PHASES = frozenset(
     {Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.ESCALATED},
 )
 _CRASHED_WITHIN = timedelta(minutes=2)
 """A container that crashes every minute is ready in between."""
 CITED_BOUND = 24
-"""Objects read to check the citations of one round."""
+"""Maximum number of objects read to check the citations of one round."""
 
 
 @dataclass(frozen=True, slots=True)
 class Outside:
-    """The ports, and what is read for several Incidents at once."""
+    """The coordinator's ports, settings and shared caches."""
 
     cluster: Cluster
     metrics: Metrics | None
@@ -57,39 +57,41 @@ class Outside:
 
 
 async def gather_view(outside: Outside, incident: Incident, earlier: Mapping[str, tuple[str, ...]]) -> View:
-    """What ``decide`` needs in the present phase. Raises ``ClusterError`` when that cannot be read."""
+    """Read the inputs that ``decide`` needs in the current phase. Raises ``ClusterError``."""
     phase, now = incident.status.phase, outside.clock.now()
     view = View(now=now, incident=incident, settings=outside.settings)
     target = incident.spec.target_ref
     if phase is Phase.PENDING:
         namespace = outside.settings.operator_namespace
         effect, (obj, state) = await asyncio.gather(
-            read_effect(outside.cluster, outside.topologies, incident, namespace), _target(outside.cluster, target)
+            read_effect(outside.cluster, outside.topologies, incident, namespace), _read_target(outside.cluster, target)
         )
         policy = await read_policy(outside.cluster, incident, obj)
         return replace(view, effect=effect, policy=policy, target=state)
     if phase.terminal and incident.spec.undo is None:
         return replace(view, observation=await _observe(outside, incident, {})) if may_heal(incident) else view
     if phase is Phase.VOTING and not view.overdue and not over(incident) and undecidable(incident):
-        # Each vote wakes the coordinator; the first of them decide nothing, whatever they say.
-        return replace(view, target=(await _target(outside.cluster, target))[1])
-    # While something is carried out and measured nothing that agents say is looked at, and it is looked often.
-    listens = phase not in _ACTING or is_asked(incident.status.verification)
+        # Every vote triggers a reconcile, but too few have arrived to decide the round.
+        return replace(view, target=(await _read_target(outside.cluster, target))[1])
+    # Executing and Verifying reconcile often and ignore statements, so skip reading the Agents.
+    needs_statements = phase not in _ACTING_PHASES or is_asked(incident.status.verification)
     (obj, state), agents = await asyncio.gather(
-        _target(outside.cluster, target), read_agents(outside.cluster) if listens else _nobody()
+        _read_target(outside.cluster, target), read_agents(outside.cluster) if needs_statements else _no_agents()
     )
-    statements, invalid = _open(incident, agents, now)
+    statements, invalid = _open_statements(incident, agents, now)
     stale = ""
     if phase is Phase.AWAITING_APPROVAL and state in (TargetState.PRESENT, TargetState.UNKNOWN):
-        state, stale = await _acted_on(outside.cluster, incident, state)
-    cited, beyond, policy, observation = await asyncio.gather(
-        _cited(outside.cluster, incident, agents),
+        state, stale = await _check_plan_targets(outside.cluster, incident, state)
+    cited, violations, policy, observation = await asyncio.gather(
+        _read_cited_objects(outside.cluster, incident, agents),
         _outside(outside.cluster, incident, statements, obj),
         read_policy(outside.cluster, incident, obj),
         _observe(outside, incident, statements),
     )
     names = [agent.metadata.name for agent in agents]
-    undo_seen, waits = await _undo_seen(outside.cluster, incident) if phase is Phase.ROLLING_BACK else (None, "")
+    undo_seen, undo_blocker = (
+        await _check_undo(outside.cluster, incident) if phase is Phase.ROLLING_BACK else (None, "")
+    )
     return View(
         now=now,
         incident=incident,
@@ -99,29 +101,29 @@ async def gather_view(outside: Outside, incident: Incident, earlier: Mapping[str
         vote_envelopes=votes_of(incident, names),
         earlier_votes=earlier,
         cited=cited,
-        outside=beyond,
-        proposal_envelope=_proposal_envelope(incident, statements),
+        outside=violations,
+        proposal_envelope=_get_proposal_envelope(incident, statements),
         invalid=tuple(invalid),
         policy=policy,
         target=state,
         stale=stale,
         observation=observation,
         undo_seen=undo_seen,
-        undo_waits=waits,
+        undo_waits=undo_blocker,
     )
 
 
 async def look_again(outside: Outside, view: View) -> View:
-    """The same with what is measured of target and alerts now: the last look before people are called."""
+    """Return the view with a fresh check of the target and its alerts, made just before escalating."""
     since = view.now - _CRASHED_WITHIN
     plan = VerificationPlan(window_seconds=int(_CRASHED_WITHIN.total_seconds()))
     target = view.incident.spec.target_ref
-    seen = await observe(outside.cluster, outside.metrics, outside.clock, view.incident, plan, target, since)
-    return replace(view, observation=seen, last_look=True)
+    observation = await observe(outside.cluster, outside.metrics, outside.clock, view.incident, plan, target, since)
+    return replace(view, observation=observation, last_look=True)
 
 
 async def read_agents(cluster: Cluster) -> list[Agent]:
-    """The Agents that can be understood; the executor checks membership again, so none is lost silently."""
+    """Read the Agents, skipping invalid ones. The executor checks membership again and reports those."""
     agents = []
     for obj in await cluster.list(kinds.AGENT):
         try:
@@ -131,11 +133,11 @@ async def read_agents(cluster: Cluster) -> list[Agent]:
     return agents
 
 
-async def _nobody() -> list[Agent]:
+async def _no_agents() -> list[Agent]:
     return []
 
 
-def _open(
+def _open_statements(
     incident: Incident, agents: Sequence[Agent], now: datetime
 ) -> tuple[dict[str, Statement], list[tuple[str, str, str]]]:
     statements: dict[str, Statement] = {}
@@ -148,9 +150,9 @@ def _open(
         try:
             statement = open_envelope(text, agents, now=now)
             if statement.agent != name:
-                raise InvalidStatement("WrongAgent", f"a statement of {statement.agent} stands in its annotation")
+                raise InvalidStatement("WrongAgent", f"the annotation holds a statement from {statement.agent}")
             if statement.incident_uid != incident.metadata.uid:
-                raise InvalidStatement("ForeignIncident", f"it is about Incident {statement.incident}")
+                raise InvalidStatement("ForeignIncident", f"the statement is about Incident {statement.incident}")
             if incident.outdates(statement.generation, statement.issued_at):
                 continue
         except InvalidStatement as error:
@@ -160,7 +162,7 @@ def _open(
     return statements, invalid
 
 
-async def _target(cluster: Cluster, ref: TargetRef | None) -> tuple[Object | None, TargetState]:
+async def _read_target(cluster: Cluster, ref: TargetRef | None) -> tuple[Object | None, TargetState]:
     if ref is None:
         return None, TargetState.NONE
     kind = kinds.kind_of(ref.api_version, ref.kind)
@@ -169,32 +171,32 @@ async def _target(cluster: Cluster, ref: TargetRef | None) -> tuple[Object | Non
     try:
         obj = await cluster.get(kind, ref.namespace if kind.namespaced else None, ref.name)
     except NotFound:
-        # Without a pinned UID it may never have existed: that is for the diagnosis to say.
+        # Without a pinned UID the target may never have existed; diagnosis decides.
         return None, TargetState.MISSING if ref.uid else TargetState.UNKNOWN
     replaced = bool(ref.uid) and obj.get("metadata", {}).get("uid") != ref.uid
     return obj, TargetState.REPLACED if replaced else TargetState.PRESENT
 
 
-async def _acted_on(cluster: Cluster, incident: Incident, state: TargetState) -> tuple[TargetState, str]:
-    """Whether what the plan changes is gone, or holds other values: the plan pins UIDs and fields.
+async def _check_plan_targets(cluster: Cluster, incident: Incident, state: TargetState) -> tuple[TargetState, str]:
+    """Return the state of the plan's targets and a description of any changed field.
 
-    The Incident may only name its target.
+    The plan pins UIDs and field values, whereas the Incident may identify its target only by name.
     """
     plan = incident.status.plan
     stale = ""
     for step in plan.steps if plan is not None else ():
         try:
-            obj, found = await _target(cluster, step.target)
+            obj, step_state = await _read_target(cluster, step.target)
         except Forbidden:
             continue
-        if found in (TargetState.MISSING, TargetState.REPLACED):
-            return found, ""
+        if step_state in (TargetState.MISSING, TargetState.REPLACED):
+            return step_state, ""
         stale = stale or (changed_since(step, obj) if obj is not None else "")
     return state, stale
 
 
 async def _observe(outside: Outside, incident: Incident, statements: Mapping[str, Statement]) -> Observation | None:
-    """Measured while verifying, and before acting when the symptom may be gone by itself."""
+    """Run the health checks during verification, or earlier if the target may have recovered on its own."""
     status, target = incident.status, incident.spec.target_ref
     if status.phase is Phase.VERIFYING and status.plan is not None and status.verification is not None:
         since = status.verification.started_at
@@ -203,37 +205,39 @@ async def _observe(outside: Outside, incident: Incident, statements: Mapping[str
         attempt = attempts[-1] if attempts else None
         return await observe(outside.cluster, outside.metrics, outside.clock, incident, plan, target, since, attempt)
     bodies = [s.body for s in statements.values()]
-    gone = any(isinstance(b, Assessment) and b.state is AlertState.GONE for b in bodies)
-    well = asked_by_hand(incident) and any(isinstance(b, Diagnosis) and b.healthy for b in bodies)
-    if (over(incident) or gone or well) and status.phase in _MAY_BE_WELL:
+    alert_gone = any(isinstance(b, Assessment) and b.state is AlertState.GONE for b in bodies)
+    reported_healthy = asked_by_hand(incident) and any(isinstance(b, Diagnosis) and b.healthy for b in bodies)
+    if (over(incident) or alert_gone or reported_healthy) and status.phase in _RECOVERABLE_PHASES:
         return await observe(
             outside.cluster, outside.metrics, outside.clock, incident, VerificationPlan(), target, None
         )
     return None
 
 
-async def _undo_seen(cluster: Cluster, incident: Incident) -> tuple[bool | None, str]:
-    """Whether the objects show the pre-image again, and why pods do not. Gone objects cannot show a change either."""
-    attempts, waits = incident.status.execution.attempts, ""
+async def _check_undo(cluster: Cluster, incident: Incident) -> tuple[bool | None, str]:
+    """Return whether the pre-image is restored (None if unknown), and what blocks its rollout, if anything."""
+    attempts, blocker = incident.status.execution.attempts, ""
     if not attempts:
         return None, ""
     for step in attempts[-1].steps:
         if not step.undo_operations:
             continue
         try:
-            if is_undone(step, found := await look(cluster, shows(step))) is None:
+            if is_undone(step, current := await look(cluster, shows(step))) is None:
                 return False, ""
         except (ClusterError, Refusal):
             return None, ""
-        if found is not None and any(one.path.startswith("/spec/template") for one in step.undo_operations):
+        if current is not None and any(
+            operation.path.startswith("/spec/template") for operation in step.undo_operations
+        ):
             try:
-                require_rolling(found)
+                require_rolling(current)
             except Refusal as refusal:
-                waits = str(refusal)
-    return True, waits
+                blocker = str(refusal)
+    return True, blocker
 
 
-def _proposal_envelope(incident: Incident, statements: Mapping[str, Statement]) -> str:
+def _get_proposal_envelope(incident: Incident, statements: Mapping[str, Statement]) -> str:
     name = next((n for n, s in statements.items() if isinstance(s.body, Proposal)), None)
     return incident.metadata.annotations.get(statement_annotation(name), "") if name is not None else ""
 
@@ -241,14 +245,14 @@ def _proposal_envelope(incident: Incident, statements: Mapping[str, Statement]) 
 async def _outside(
     cluster: Cluster, incident: Incident, statements: Mapping[str, Statement], target: Object | None
 ) -> tuple[str, ...]:
-    """How the first proposed plan differs from what the catalogue yields, when nothing changed in between."""
+    """Return how the first proposed plan differs from the catalogue's output for unchanged objects."""
     if incident.status.phase not in (Phase.DIAGNOSING, Phase.PLANNING):
         return ()
     proposal = next((s.body for s in statements.values() if isinstance(s.body, Proposal)), None)
     if proposal is None or not proposal.plans or proposal.serial != incident.status.planning_serial:
         return ()
     bounds = bounds_of(await read_policy(cluster, incident, target))
-    found = []
+    violations = []
     for step in proposal.plans[0].steps:
         if step.action is ActionName.REVERT_CHANGE:
             continue  # derived from the change journals, which voters and the executor read
@@ -258,12 +262,12 @@ async def _outside(
             continue
         except Refusal as refusal:
             if refusal.reason == Reason.OUTSIDE_CATALOGUE:
-                found.append(str(refusal))
-    return tuple(found)
+                violations.append(str(refusal))
+    return tuple(violations)
 
 
-async def _cited(cluster: Cluster, incident: Incident, agents: Sequence[Agent]) -> dict[str, Object]:
-    """The objects that the votes cite with a resourceVersion; those that are gone prove nothing."""
+async def _read_cited_objects(cluster: Cluster, incident: Incident, agents: Sequence[Agent]) -> dict[str, Object]:
+    """Read the objects that votes cite with a resourceVersion, omitting deleted ones."""
     if incident.status.phase is not Phase.VOTING:
         return {}
     references: set[str] = set()
@@ -274,12 +278,12 @@ async def _cited(cluster: Cluster, incident: Incident, agents: Sequence[Agent]) 
             continue
         if isinstance(body, Vote):
             references |= {c.ref for c in body.evidence if c.kind is CitationKind.OBJECT and c.resource_version}
-    wanted = sorted(references)[:CITED_BOUND]
-    found = await asyncio.gather(*(_cited_object(cluster, reference) for reference in wanted))
-    return {reference: obj for reference, obj in zip(wanted, found, strict=True) if obj is not None}
+    selected = sorted(references)[:CITED_BOUND]
+    objects = await asyncio.gather(*(_read_cited_object(cluster, reference) for reference in selected))
+    return {reference: obj for reference, obj in zip(selected, objects, strict=True) if obj is not None}
 
 
-async def _cited_object(cluster: Cluster, reference: str) -> Object | None:
+async def _read_cited_object(cluster: Cluster, reference: str) -> Object | None:
     parts = reference.split("/")
     kind = kinds.kind_named(parts[0])
     if kind is None or kind is kinds.SECRET or len(parts) != (3 if kind.namespaced else 2):

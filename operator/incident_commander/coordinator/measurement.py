@@ -1,4 +1,4 @@
-"""Measure once: workload health, the alert itself, and the plan's PromQL."""
+"""One verification poll: workload health, alert state and the plan's PromQL checks."""
 
 from __future__ import annotations
 
@@ -34,8 +34,8 @@ from incident_commander.verification.observation import (
     promql_check,
 )
 
-_STANDS = frozenset({Verb.PATCH, Verb.CREATE, Verb.DELETE})
-"""What a step of these verbs did stays to be seen."""
+_PERSISTENT_VERBS = frozenset({Verb.PATCH, Verb.CREATE, Verb.DELETE})
+"""Verbs whose effect can be checked later."""
 
 
 async def observe(
@@ -48,11 +48,11 @@ async def observe(
     since: datetime | None,
     attempt: Attempt | None = None,
 ) -> Observation:
-    """All checks that the plan asks for, and that ``attempt`` still stands; what cannot be read is Inconclusive.
+    """Run the plan's checks and confirm that ``attempt`` is still applied. A failed read is Inconclusive.
 
-    Before the window that began at ``since`` is over, only health: nothing else can decide anything by then.
+    Alert and PromQL checks are skipped until the window that began at ``since`` ends; they cannot decide it earlier.
     """
-    seen = await _in_place(cluster, attempt) if attempt is not None else Observation(())
+    observation = await _check_change_in_place(cluster, attempt) if attempt is not None else Observation(())
     window = timedelta(seconds=plan.window_seconds)
     if plan.workload_healthy and target is not None:
         namespace = incident.metadata.namespace or ""
@@ -64,17 +64,17 @@ async def observe(
             namespace=target.namespace or namespace,
             scope=polling(target),
         )
-        seen = _with_health(seen, target, evidence.objects, since, window, clock.now())
+        observation = _add_health_check(observation, target, evidence.objects, since, window, clock.now())
     if (
         attempt is not None
         and since is not None
         and (bystanders := await _observe_bystanders(cluster, incident, since, clock.now()))
     ):
-        failed = seen.failed_for_good or bystanders.result is CheckResult.FAIL
-        seen = replace(seen, checks=(*seen.checks, bystanders), failed_for_good=failed)
+        failed = observation.failed_for_good or bystanders.result is CheckResult.FAIL
+        observation = replace(observation, checks=(*observation.checks, bystanders), failed_for_good=failed)
     if since is not None and clock.now() < since + window:
-        return seen
-    checks = list(seen.checks)
+        return observation
+    checks = list(observation.checks)
     if plan.alert_resolved and incident.spec.alerts:
         checks.append(await alerts_over(metrics, incident.spec.alerts, target, clock.now()))
     for check in plan.promql:
@@ -85,7 +85,7 @@ async def observe(
             checks.append(promql_check(check, [s.points[-1][1] for s in series if s.points]))
         except MetricsUnavailable as error:
             checks.append(promql_check(check, None, str(error)))
-    return replace(seen, checks=tuple(checks))
+    return replace(observation, checks=tuple(checks))
 
 
 async def _observe_bystanders(cluster: Cluster, incident: Incident, since: datetime, now: datetime) -> Check | None:
@@ -93,8 +93,8 @@ async def _observe_bystanders(cluster: Cluster, incident: Incident, since: datet
     plan, target = incident.status.plan, incident.spec.target_ref
     if plan is None or (radius := plan.blast_radius) is None:
         return None
-    own = (target.namespace, target.short) if target is not None else None
-    bystanders = [entry for entry in radius.dependants or () if (entry.namespace, str(entry)) != own]
+    target_key = (target.namespace, target.short) if target is not None else None
+    bystanders = [entry for entry in radius.dependants or () if (entry.namespace, str(entry)) != target_key]
     if not bystanders:
         return None
     objects: dict[str, list[Object]] = {}
@@ -108,10 +108,15 @@ async def _observe_bystanders(cluster: Cluster, incident: Incident, since: datet
     return check_bystanders(bystanders, objects, since, now, omitted=radius.omitted_dependants or 0)
 
 
-def _with_health(
-    seen: Observation, target: TargetRef, objects: Objects, since: datetime | None, window: timedelta, now: datetime
+def _add_health_check(
+    observation: Observation,
+    target: TargetRef,
+    objects: Objects,
+    since: datetime | None,
+    window: timedelta,
+    now: datetime,
 ) -> Observation:
-    """The end of a container counts against a workload for one window."""
+    """Add the workload health check to an observation. A container exit fails the check for one window."""
     health = workload_health(target, objects, since=since)
     kind = kinds.kind_of(target.api_version, target.kind)
     obj = find(objects, kind, target.namespace, target.name) if kind is not None else None
@@ -121,50 +126,66 @@ def _with_health(
         blocked = held_up(obj, objects, since, now)
         if crashes := blocked or keeps_failing(obj, objects, since, now):
             health = replace(health, healthy=False, failed=True, message=crashes)
-        heading = Course.BLOCKED if blocked else course(health, obj, objects, since, now)
+        trend = Course.BLOCKED if blocked else course(health, obj, objects, since, now)
         started = any(pods.ready(pod) and has_started_since(pod, since - RECORDED) for pod in pods_of(obj, objects))
-        seen = replace(seen, course=heading, released_by=_released_by(obj, objects, since), has_new_ready_pod=started)
+        observation = replace(
+            observation, course=trend, released_by=_find_later_releaser(obj, objects, since), has_new_ready_pod=started
+        )
     return replace(
-        seen,
-        checks=(*seen.checks, health_check(health)),
-        failed_for_good=seen.failed_for_good or health.failed,
+        observation,
+        checks=(*observation.checks, health_check(health)),
+        failed_for_good=observation.failed_for_good or health.failed,
         scaled_to_zero=bool(health.healthy) and fields.integer(obj or {}, "spec", "replicas") == 0,
     )
 
 
-def _released_by(obj: Object, objects: Objects, since: datetime) -> str:
-    """Both must be later: a manager's time is that of whatever it wrote last, and our own revision may come late."""
+def _find_later_releaser(obj: Object, objects: Objects, since: datetime) -> str:
+    """Return the client that rolled out a new pod template after ``since``, or an empty string.
+
+    Both the write and the revision must be newer: a field manager's timestamp covers any of its fields, and the
+    executor's own revision may be created late.
+    """
     _, writer = last_writer(obj, ["/spec/template"])
     written = fields.parse_moment(writer.time) if writer is not None else None
-    made = next((fields.created(newest.source) for newest in revisions(obj, objects)), None)
-    return str(writer) if written and made and since < written and since + RECORDED < made else ""
+    revision_created = next((fields.created(newest.source) for newest in revisions(obj, objects)), None)
+    return (
+        str(writer) if written and revision_created and since < written and since + RECORDED < revision_created else ""
+    )
 
 
-async def _in_place(cluster: Cluster, attempt: Attempt) -> Observation:
-    """Whether what was written is still there (another controller may have reverted it) and has taken effect."""
-    written = [s for s in attempt.steps if s.verb in _STANDS and s.outcome is StepOutcome.APPLIED]
+async def _check_change_in_place(cluster: Cluster, attempt: Attempt) -> Observation:
+    """Check that the attempt's changes took effect and that no other client has reverted them."""
+    written = [s for s in attempt.steps if s.verb in _PERSISTENT_VERBS and s.outcome is StepOutcome.APPLIED]
     for step in written:
         try:
-            found = await look(cluster, shows(step))
-            stands = is_done(step, found)
+            current = await look(cluster, shows(step))
+            applied = is_done(step, current)
         except (ClusterError, Refusal) as error:
-            return _changed(CheckResult.INCONCLUSIVE, f"{step.target} could not be read: {error}")
-        if not stands and step.verb is Verb.PATCH and found is not None and is_undone(step, found) is None:
-            who = f"{changed_back_by(step, found) or 'somebody'} changed {step.target} after {step.action}"
-            return replace(_changed(CheckResult.INCONCLUSIVE, who), changed_since=who)
-        if not stands:
-            return _changed(CheckResult.FAIL, f"somebody reverted {step.action} on {step.target}")
-        if step.subresource == "resize" and found is not None and (left := unfinished_resize(found)) is not None:
-            return _changed(CheckResult.FAIL, f"{step.target} was not resized: {left.message}", left.refused)
-    return _changed(CheckResult.PASS, f"{len(written)} change(s) still in place") if written else Observation(())
+            return _build_change_observation(CheckResult.INCONCLUSIVE, f"{step.target} could not be read: {error}")
+        if not applied and step.verb is Verb.PATCH and current is not None and is_undone(step, current) is None:
+            message = f"{changed_back_by(step, current) or 'another client'} changed {step.target} after {step.action}"
+            return replace(_build_change_observation(CheckResult.INCONCLUSIVE, message), changed_since=message)
+        if not applied:
+            return _build_change_observation(
+                CheckResult.FAIL, f"another client reverted {step.action} on {step.target}"
+            )
+        if step.subresource == "resize" and current is not None and (resize := unfinished_resize(current)) is not None:
+            return _build_change_observation(
+                CheckResult.FAIL, f"{step.target} was not resized: {resize.message}", resize.refused
+            )
+    return (
+        _build_change_observation(CheckResult.PASS, f"{len(written)} change(s) still in place")
+        if written
+        else Observation(())
+    )
 
 
-def _changed(result: CheckResult, message: str, for_good: bool = False) -> Observation:
-    return Observation((Check(name=CHANGE_IN_PLACE, result=result, message=message[:1024]),), for_good)
+def _build_change_observation(result: CheckResult, message: str, permanent: bool = False) -> Observation:
+    return Observation((Check(name=CHANGE_IN_PLACE, result=result, message=message[:1024]),), permanent)
 
 
 def health_check(health: WorkloadHealth) -> Check:
-    """The health check of a workload."""
+    """Convert a workload's health to the WorkloadHealthy check."""
     result = {True: CheckResult.PASS, False: CheckResult.FAIL, None: CheckResult.INCONCLUSIVE}[health.healthy]
     return Check(
         name=WORKLOAD_HEALTHY, result=result, reason=health.reason, message=f"{health.reason}: {health.message}"[:1024]

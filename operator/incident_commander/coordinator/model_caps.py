@@ -1,4 +1,4 @@
-"""People are told once that language models cost as much as they may."""
+"""A one-time notification that a language model spending limit has been reached."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _log = structlog.get_logger(__name__)
 
 
 class CapNews:
-    """An Event in the operator's namespace, about the ConfigMap that has the costs, and a metric."""
+    """Reports a reached limit with a metric and an Event on the cost ConfigMap."""
 
     def __init__(self, cluster: Cluster, clock: Clock, namespace: str, telemetry: Telemetry) -> None:
         self._cluster = cluster
@@ -26,16 +26,19 @@ class CapNews:
         self._telemetry = telemetry
 
     async def tell(self, cap: CapReached) -> None:
-        """The ledger remembers that it was told."""
+        """Report the limit. The cost ledger records that it has been reported."""
         now, period = self._clock.now(), cap.reached.period
-        about = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": self._namespace, "name": NAME}
-        message = f"{cap}. Until the next {period} no question is asked that does not fit in. Incidents go on"
+        config_map = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": self._namespace, "name": NAME}
+        message = (
+            f"{cap}. Model requests over the limit are skipped until the next {period}. Incident handling is not "
+            "affected"
+        )
         key = f"{cap.namespace}/{period}/{period.of(now)}"
-        body = event_about(about, REASON, message, key=key, now=now, warning=True)
+        body = event_about(config_map, REASON, message, key=key, now=now, warning=True)
         try:
             await self._cluster.create(kinds.EVENT, self._namespace, body, field_manager=FIELD_MANAGER_COORDINATOR)
         except AlreadyExists:
-            return  # by one who was ended before the ledger knew
+            return  # A previous process created the Event but did not update the ledger.
         except ClusterError as error:
-            _log.warning("No Event says that language models are at a limit", cap=str(cap), error=str(error))
+            _log.warning("Failed to create the Event for the model spending limit", cap=str(cap), error=str(error))
         self._telemetry.model_capped("Namespace" if cap.namespace else "Cluster", period.value)

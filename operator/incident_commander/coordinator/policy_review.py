@@ -1,4 +1,4 @@
-"""Is a RemediationPolicy understood, and can it ever lead to anything? Pure: the conditions that its status gets."""
+"""Pure computation of a RemediationPolicy's status conditions."""
 
 from __future__ import annotations
 
@@ -23,8 +23,8 @@ from incident_commander.consensus.membership import MIN_MEMBERS, members_of, quo
 from incident_commander.guards.freeze import active_freeze
 from incident_commander.planning.promql import unparsable_checks
 
-_CLASS = re.compile(r"\[!?[^\[\]]+\]")
-_OF_NAMESPACE_NAMES = frozenset("abcdefghijklmnopqrstuvwxyz0123456789-*?")
+_CHARACTER_CLASS = re.compile(r"\[!?[^\[\]]+\]")
+_GLOB_CHARACTERS = frozenset("abcdefghijklmnopqrstuvwxyz0123456789-*?")
 _STRICTEST_FIRST = (Mode.OBSERVE, Mode.APPROVE, Mode.AUTO)
 
 
@@ -39,54 +39,57 @@ def review(
     disabled_actions: Collection[ActionName] = (),
     refused_queries: Mapping[str, str] = MappingProxyType({}),
 ) -> list[Condition]:
-    """Conditions ``Accepted`` (is it understood?) and ``Effective`` (may it ever let something be done?).
+    """Return the conditions ``Accepted`` (the policy is valid) and ``Effective`` (it can allow a fix).
 
-    ``disabled_actions`` are those that the installation does not enable; ``refused_queries`` says why Prometheus does
-    not take a query.
+    ``disabled_actions`` are not enabled in this installation. ``refused_queries`` maps queries to Prometheus errors.
     """
-    problem = _invalid(policy, now)
+    problem = _find_invalid_value(policy, now)
     if problem:
-        accepted: Verdict = (False, PolicyReason.INVALID_VALUE, f"{problem}; until it is mended nothing is done")
+        accepted: Verdict = (
+            False,
+            PolicyReason.INVALID_VALUE,
+            f"{problem}; remediation is blocked until this is fixed",
+        )
         effective: Verdict = (None, PolicyReason.INVALID_VALUE, "see condition Accepted")
     else:
-        accepted = _measurable(policy, refused_queries) or (True, PolicyReason.ACCEPTED, _summary(policy))
-        effective = _effective(policy, others, agents, now)
+        accepted = _check_queries(policy, refused_queries) or (True, PolicyReason.ACCEPTED, _summarize(policy))
+        effective = _check_effective(policy, others, agents, now)
         if effective[0]:
-            effective = _enabled(policy, disabled_actions, effective)
-    return _conditions(policy.status.conditions, policy.metadata.generation, accepted, effective, now)
+            effective = _check_enabled_actions(policy, disabled_actions, effective)
+    return _update_conditions(policy.status.conditions, policy.metadata.generation, accepted, effective, now)
 
 
 def not_understood(body: dict[str, Any], error: ValidationError, now: datetime) -> list[Condition]:
-    """The conditions of a policy that this version cannot read. While there is one, everything is only observed."""
-    found = error.errors(include_url=False, include_context=False)[:3]
-    said = "; ".join(f"{'.'.join(map(str, e['loc']))}: {e['msg']} (found {e.get('input')!r:.60})" for e in found)
-    message = f"{said}; while this policy cannot be understood, every Incident that it may be about is only observed"
+    """Return the conditions of a policy that this version cannot parse."""
+    errors = error.errors(include_url=False, include_context=False)[:3]
+    detail = "; ".join(f"{'.'.join(map(str, e['loc']))}: {e['msg']} (found {e.get('input')!r:.60})" for e in errors)
+    message = f"{detail}; until this is fixed, every Incident that the policy might match is only observed"
     before = [Condition.model_validate(c) for c in (body.get("status") or {}).get("conditions") or []]
     accepted: Verdict = (False, PolicyReason.NOT_UNDERSTOOD, message)
     effective: Verdict = (None, PolicyReason.NOT_UNDERSTOOD, "see condition Accepted")
-    return _conditions(before, int(body["metadata"].get("generation") or 0), accepted, effective, now)
+    return _update_conditions(before, int(body["metadata"].get("generation") or 0), accepted, effective, now)
 
 
-def _conditions(
+def _update_conditions(
     before: Sequence[Condition], generation: int, accepted: Verdict, effective: Verdict, now: datetime
 ) -> list[Condition]:
-    found = list(before)
+    conditions = list(before)
     for type_, (status, reason, message) in (
         (PolicyConditionType.ACCEPTED, accepted),
         (PolicyConditionType.EFFECTIVE, effective),
     ):
-        found = set_condition(found, type_, status, reason, message, generation=generation, now=now)
-    return found
+        conditions = set_condition(conditions, type_, status, reason, message, generation=generation, now=now)
+    return conditions
 
 
-def _summary(policy: RemediationPolicy) -> str:
+def _summarize(policy: RemediationPolicy) -> str:
     spec = policy.spec
     actions = ", ".join(spec.actions) or "none"
     return f"mode {spec.mode}; actions: {actions}; {len(spec.freeze_windows)} freeze windows"
 
 
-def _invalid(policy: RemediationPolicy, now: datetime) -> str:
-    """What the API server could not check; empty when all is well."""
+def _find_invalid_value(policy: RemediationPolicy, now: datetime) -> str:
+    """Return the first error that schema validation cannot catch, or an empty string."""
     for window in policy.spec.freeze_windows:
         try:
             active_freeze([window], now)
@@ -99,7 +102,7 @@ def _invalid(policy: RemediationPolicy, now: datetime) -> str:
         except ValueError as error:
             return f"spec.limits.{field}: {error}"
     for glob in policy.spec.match.namespaces:
-        problem = _bad_glob(glob)
+        problem = _check_glob(glob)
         if problem:
             return f"spec.match.namespaces: {glob!r} {problem}"
     unknown = [kind for kind in policy.spec.match.kinds if kind_named(kind) is None]
@@ -108,84 +111,87 @@ def _invalid(policy: RemediationPolicy, now: datetime) -> str:
     return ""
 
 
-def _measurable(policy: RemediationPolicy, refused: Mapping[str, str]) -> Verdict | None:
-    """None when all queries may be PromQL. What cannot be asked holds no action up: it leaves it unproven."""
-    where, checks = "spec.verification.promql", policy.spec.verification.promql
-    problems = unparsable_checks(checks, where)
-    problems += [f"{where}[{n}]: {refused[check.query]}" for n, check in enumerate(checks) if check.query in refused]
+def _check_queries(policy: RemediationPolicy, refused: Mapping[str, str]) -> Verdict | None:
+    """Return a verdict for the first invalid query, or None. Such a query blocks verification, not execution."""
+    path, checks = "spec.verification.promql", policy.spec.verification.promql
+    problems = unparsable_checks(checks, path)
+    problems += [f"{path}[{n}]: {refused[check.query]}" for n, check in enumerate(checks) if check.query in refused]
     if not problems:
         return None
-    told = f"{problems[0]}; a check that cannot be asked is Inconclusive, so until it is mended no fix is ever proven"
-    return False, PolicyReason.INVALID_VALUE, told
+    message = f"{problems[0]}; verification will be Inconclusive until this query is fixed"
+    return False, PolicyReason.INVALID_VALUE, message
 
 
-def _bad_glob(glob: str) -> str:
-    """Why no name of a namespace can ever match; empty when one may. Shell globs, as ``fnmatch`` reads them."""
-    outside = _CLASS.sub("", glob)
-    if "[" in outside or "]" in outside:
-        return "has a bracket that opens or closes no class; write [abc], or leave it out"
-    odd = sorted(set(outside) - _OF_NAMESPACE_NAMES)
-    if odd:
-        return f"can match no namespace: their names are lower-case letters, digits and -, and it has {odd[0]!r}"
+def _check_glob(glob: str) -> str:
+    """Return why an ``fnmatch`` glob can never match a namespace name, or an empty string."""
+    literal = _CHARACTER_CLASS.sub("", glob)
+    if "[" in literal or "]" in literal:
+        return "has an unmatched bracket; use a character class such as [abc], or remove it"
+    invalid = sorted(set(literal) - _GLOB_CHARACTERS)
+    if invalid:
+        return (
+            f"can match no namespace: it contains {invalid[0]!r}, but names use only lower-case letters, digits and -"
+        )
     return ""
 
 
-def _effective(
+def _check_effective(
     policy: RemediationPolicy, others: Sequence[RemediationPolicy], agents: Sequence[Agent], now: datetime
 ) -> Verdict:
     spec = policy.spec
     if spec.mode is Mode.OBSERVE:
         return False, PolicyReason.OBSERVE_ONLY, "mode Observe: plans are recommended, nothing is changed"
-    able = {kind for action in spec.actions for kind in CATALOGUE[action].kinds}
-    if spec.match.kinds and not able & set(spec.match.kinds):
-        message = f"none of {', '.join(spec.actions)} is for {', '.join(spec.match.kinds)}"
+    supported_kinds = {kind for action in spec.actions for kind in CATALOGUE[action].kinds}
+    if spec.match.kinds and not supported_kinds & set(spec.match.kinds):
+        message = f"none of {', '.join(spec.actions)} supports {', '.join(spec.match.kinds)}"
         return False, PolicyReason.NEVER_MATCHES, message
     for other in others:
         if other.metadata.name != policy.metadata.name and _covers(other.spec.match, spec.match):
-            overridden = _overridden(policy, other)
+            overridden = _describe_override(policy, other)
             if overridden:
                 return False, PolicyReason.OVERRIDDEN, overridden
-    short = _quorum(policy, agents, now)
-    if short:
-        return False, PolicyReason.QUORUM_UNREACHABLE, short
-    how = "each plan needs a person's approval" if spec.mode is Mode.APPROVE else "plans are carried out by themselves"
-    return True, PolicyReason.ACTS, how + _weaker(policy, agents, now)
+    quorum_problem = _check_quorum(policy, agents, now)
+    if quorum_problem:
+        return False, PolicyReason.QUORUM_UNREACHABLE, quorum_problem
+    behaviour = "each plan needs approval" if spec.mode is Mode.APPROVE else "plans are executed automatically"
+    return True, PolicyReason.ACTS, behaviour + _describe_ignored_quorum(policy, agents, now)
 
 
-def _weaker(policy: RemediationPolicy, agents: Sequence[Agent], now: datetime) -> str:
-    """What to say of a quorum below what is needed anyway: it has no effect."""
+def _describe_ignored_quorum(policy: RemediationPolicy, agents: Sequence[Agent], now: datetime) -> str:
+    """Return a note if ``minQuorum`` is below the default quorum and so has no effect."""
     wanted, members = policy.spec.consensus.min_quorum, len(members_of(agents, now))
     if wanted is None or members < MIN_MEMBERS or wanted >= quorum(members):
         return ""
     return (
-        f"; spec.consensus.minQuorum {wanted} has no effect: {members} Agents need {quorum(members)} equal votes, and a"
-        " policy may only ask for more"
+        f"; spec.consensus.minQuorum {wanted} has no effect: {members} Agents need {quorum(members)} matching votes, "
+        "and a"
+        " policy can only raise the quorum"
     )
 
 
-def _enabled(policy: RemediationPolicy, disabled: Collection[ActionName], otherwise: Verdict) -> Verdict:
-    """What is left when the installation does not enable all that the policy lists."""
+def _check_enabled_actions(policy: RemediationPolicy, disabled: Collection[ActionName], verdict: Verdict) -> Verdict:
+    """Adjust the verdict for actions that the policy lists but the installation does not enable."""
     missing = [action for action in policy.spec.actions if action in disabled]
     if not missing:
-        return otherwise
-    told = f"not enabled in this installation, so never done: {', '.join(missing)} (actions in the chart's values)"
+        return verdict
+    message = f"not enabled in this installation: {', '.join(missing)} (see actions in the chart's values)"
     if set(policy.spec.actions) <= {*missing, ActionName.ESCALATE}:
-        return False, PolicyReason.ACTIONS_DISABLED, told
-    return otherwise[0], otherwise[1], f"{otherwise[2]}; {told}"
+        return False, PolicyReason.ACTIONS_DISABLED, message
+    return verdict[0], verdict[1], f"{verdict[2]}; {message}"
 
 
-def _overridden(policy: RemediationPolicy, other: RemediationPolicy) -> str:
-    """Whether another policy that holds wherever this one does leaves nothing of it: the strictest of each counts."""
+def _describe_override(policy: RemediationPolicy, other: RemediationPolicy) -> str:
+    """Return how a broader, stricter policy overrides this one, or an empty string."""
     name = other.metadata.name
     if _STRICTEST_FIRST.index(other.spec.mode) < _STRICTEST_FIRST.index(policy.spec.mode):
-        return f"RemediationPolicy {name} holds everywhere that this one does, in the stricter mode {other.spec.mode}"
+        return f"RemediationPolicy {name} applies everywhere that this one does, in the stricter mode {other.spec.mode}"
     if not set(other.spec.actions) & set(policy.spec.actions):
-        return f"RemediationPolicy {name} holds everywhere that this one does and allows none of its actions"
+        return f"RemediationPolicy {name} applies everywhere that this one does and allows none of its actions"
     return ""
 
 
 def _covers(other: PolicyMatch, match: PolicyMatch) -> bool:
-    """Whether ``other`` certainly matches whatever ``match`` does. Globs count when they are the same, or ``*``."""
+    """Return True if ``other`` matches everything that ``match`` does. Globs must be identical or ``*``."""
     namespaces = (
         not other.namespaces
         or "*" in other.namespaces
@@ -197,11 +203,11 @@ def _covers(other: PolicyMatch, match: PolicyMatch) -> bool:
     return namespaces and labels and severities and kinds
 
 
-def _quorum(policy: RemediationPolicy, agents: Sequence[Agent], now: datetime) -> str:
+def _check_quorum(policy: RemediationPolicy, agents: Sequence[Agent], now: datetime) -> str:
     wanted = policy.spec.consensus
     members = members_of(agents, now)
     if wanted.min_quorum is not None and wanted.min_quorum > len(members):
-        return f"spec.consensus.minQuorum is {wanted.min_quorum}, and {len(members)} Agents have a valid key"
+        return f"spec.consensus.minQuorum is {wanted.min_quorum}, but only {len(members)} Agents have a valid key"
     missing = [role for role in wanted.required_roles if role not in {m.role for m in members}]
     if missing:
         return f"spec.consensus.requiredRoles: no Agent with a valid key has the role {', '.join(missing)}"

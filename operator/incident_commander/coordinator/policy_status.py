@@ -1,4 +1,4 @@
-"""Writes ``RemediationPolicy.status``: only when it says something new."""
+"""Updates of ``RemediationPolicy.status``."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from incident_commander.planning.policy import understood
 from incident_commander.ports import Clock, Cluster, Metrics, Object, PatchType
 
 REVIEW_SECONDS = 10.0
-"""Other policies and Agents change what a policy is good for, so all are looked at together, now and then."""
+"""A policy's status depends on other policies and on Agents, so all are reviewed together at this interval."""
 
 
 class PolicyReviewer:
-    """Looks at all policies. Costs two lists each time, and a write only where a condition changed.
+    """Reviews all policies with two list requests, and writes a status only if it has changed.
 
-    ``metrics`` is asked each new query once, whether it takes it.
+    Each new verification query is validated once against ``metrics``.
     """
 
     def __init__(
@@ -40,27 +40,27 @@ class PolicyReviewer:
         self._disabled = disabled_actions
 
     async def review_all(self) -> float:
-        """Answers the seconds after which to look again. Raises ``ClusterError``."""
+        """Update every policy's status and return the seconds until the next review. Raises ``ClusterError``."""
         now = self._clock.now()
         bodies = await self._cluster.list(kinds.REMEDIATION_POLICY)
         agents = await read_agents(self._cluster)
         readable: dict[str, RemediationPolicy] = {}
-        wanted: dict[str, RemediationPolicyStatus] = {}
+        statuses: dict[str, RemediationPolicyStatus] = {}
         for body in bodies:
             name, generation = body["metadata"]["name"], int(body["metadata"].get("generation") or 0)
             try:
                 readable[name] = RemediationPolicy.model_validate(body)
             except ValidationError as error:
                 conditions = not_understood(body, error, now)
-                wanted[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
+                statuses[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
         policies = [understood(body) for body in bodies]
         refused = await self._queries.refused((q for p in policies for q in p.spec.verification.promql), now)
         for name, policy in readable.items():
             conditions = review(policy, policies, agents, now, self._disabled, refused)
             generation = policy.metadata.generation
-            wanted[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
+            statuses[name] = RemediationPolicyStatus(observed_generation=generation, conditions=conditions)
         for body in bodies:
-            await self._store(body, wanted[body["metadata"]["name"]].to_json())
+            await self._store(body, statuses[body["metadata"]["name"]].to_json())
         return REVIEW_SECONDS
 
     async def _store(self, body: Object, status: Object) -> None:

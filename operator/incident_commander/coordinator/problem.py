@@ -45,7 +45,9 @@ def has_open_page(body: Mapping[str, Any]) -> bool:
     """Return True if a destination still waits for the recovery of the Incident (as JSON)."""
     if problem_interest(body) is None or fields.text(body, "status", "problem", "recoveredAt"):
         return False
-    return any(fields.text(told, "page") in _OPEN_PAGES for told in fields.mapping(body, "status", "told").values())
+    return any(
+        fields.text(delivery, "page") in _OPEN_PAGES for delivery in fields.mapping(body, "status", "told").values()
+    )
 
 
 def reset_on_recurrence(problem: Problem, incident: Incident, now: datetime) -> Problem:

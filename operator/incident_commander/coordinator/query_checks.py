@@ -1,4 +1,4 @@
-"""Whether Prometheus itself takes the queries of policies: each is asked once, and its word remembered."""
+"""Cached validation of the policies' PromQL queries against Prometheus."""
 
 from __future__ import annotations
 
@@ -10,38 +10,38 @@ from incident_commander.errors import MetricsUnavailable, QueryRefused
 from incident_commander.evidence.queries import expression
 from incident_commander.ports import Metrics
 
-_AGAIN = timedelta(minutes=5)
-"""Until a query that was not answered is asked again."""
+_RETRY_INTERVAL = timedelta(minutes=5)
+"""Delay before retrying a query while Prometheus is unavailable."""
 
 
 class AskedQueries:
-    """Of the queries that there are now; ``metrics`` None: nobody can be asked."""
+    """Validation results for the queries in use. Without ``metrics`` nothing is validated."""
 
     def __init__(self, metrics: Metrics | None) -> None:
         self._metrics = metrics
-        self._told: dict[str, tuple[datetime | None, str]] = {}
-        """By query: until when it counts (None: for good), and why it was refused."""
+        self._results: dict[str, tuple[datetime | None, str]] = {}
+        """By query: the entry's expiry (None if permanent) and the error from Prometheus."""
 
     async def refused(self, checks: Iterable[PromQLCheck], now: datetime) -> Mapping[str, str]:
-        """Why, by query. Empty for what is taken, and where Prometheus does not answer."""
-        wanted = {check.query: check for check in checks}
-        self._told = {
-            query: (until, why)
-            for query, (until, why) in self._told.items()
-            if query in wanted and (until is None or now < until)
+        """Return the error for each query that Prometheus rejects. An unavailable Prometheus rejects nothing."""
+        by_query = {check.query: check for check in checks}
+        self._results = {
+            query: (until, error)
+            for query, (until, error) in self._results.items()
+            if query in by_query and (until is None or now < until)
         }
-        for query, check in wanted.items():
-            if query not in self._told and self._metrics is not None:
-                until, _ = self._told[query] = await self._ask(self._metrics, check, now)
+        for query, check in by_query.items():
+            if query not in self._results and self._metrics is not None:
+                until, _ = self._results[query] = await self._validate(self._metrics, check, now)
                 if until is not None:
-                    break  # whoever is slow or away need not be waited for again in the same look
-        return {query: why for query, (_, why) in self._told.items() if why}
+                    break  # Prometheus is slow or unavailable; leave the other queries for the next review.
+        return {query: error for query, (_, error) in self._results.items() if error}
 
-    async def _ask(self, metrics: Metrics, check: PromQLCheck, now: datetime) -> tuple[datetime | None, str]:
+    async def _validate(self, metrics: Metrics, check: PromQLCheck, now: datetime) -> tuple[datetime | None, str]:
         try:
             await metrics.query(expression(check.name, check.query), now)
         except QueryRefused as error:
             return None, str(error)
         except MetricsUnavailable:
-            return now + _AGAIN, ""
+            return now + _RETRY_INTERVAL, ""
         return None, ""

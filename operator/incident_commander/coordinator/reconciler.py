@@ -1,4 +1,4 @@
-"""The coordinator: gather → decide → record. It owns status (but for execution) and touches no workload."""
+"""The coordinator's reconcile loop: gather → decide → record. It owns the status, except ``execution``."""
 
 from __future__ import annotations
 
@@ -36,11 +36,11 @@ from incident_commander.ports import Clock, Cluster, Metrics, PatchType, Telemet
 _log = structlog.get_logger(__name__)
 
 REMEMBERED_VOTES = 4096
-"""Votes kept in memory to notice a second, different one; the recorded ones are in status for good."""
+"""Maximum number of votes cached to detect equivocation. Recorded votes also persist in the status."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Written:
+class _SentTransition:
     """A transition that was sent to the API server."""
 
     incident: Incident
@@ -48,13 +48,13 @@ class _Written:
     view: View
 
     def stored_in(self, incident: Incident) -> bool:
-        """Whether it arrived, though nobody said so: its last entry of the timeline is there."""
+        """Return True if the write succeeded although its response was lost, judging by the last timeline entry."""
         entries = feed.recorded(self.incident.status, self.transition.status)
         return entries[-1:] == incident.status.timeline[-1:] != []
 
 
 class Coordinator:
-    """Reconciles one Incident at a time. Stateless but for votes seen, which only help to catch a liar, and turns."""
+    """Reconciles Incidents. Its in-memory state, such as cached votes and the diagnosis queue, is safe to lose."""
 
     def __init__(
         self,
@@ -71,31 +71,31 @@ class Coordinator:
     ) -> None:
         self._failures = FailureIndex(cluster, clock, audience)
         self._doubts = doubts
-        """Which Runbooks failed before, against which causes."""
+        """Returns the Runbooks that failed before, with their causes."""
         self._destinations = destinations
         self._settled = settled
-        """By destination that is to be told nothing more of an Incident as it stands now: its last entry."""
-        self._outside = Outside(cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings())
+        """Returns the last timeline serial for each destination that has no pending notification."""
+        self._context = Outside(cluster, metrics, clock, Topologies(cluster, clock), settings or CoordinatorSettings())
         self._telemetry: Telemetry = telemetry or Uncounted()
-        self._turns = Turns(self._outside.settings.diagnosed_at_once)
-        self._seen: OrderedDict[tuple[str, int, str], str] = OrderedDict()
-        self._unreported: dict[str, _Written] = {}
-        """By the Incident's UID: writes whose answer was lost."""
+        self._queue = Turns(self._context.settings.diagnosed_at_once)
+        self._vote_cache: OrderedDict[tuple[str, int, str], str] = OrderedDict()
+        self._unreported: dict[str, _SentTransition] = {}
+        """Writes whose response was lost, by Incident UID."""
         self.wake: Callable[[str, str], None] | None = None
-        """Called for an Incident whose turn has come, before the time that ``reconcile`` answered."""
+        """Callback that requeues a waiting Incident early when a diagnosis slot becomes free."""
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """One step of one Incident; answers in how many seconds to look again, None for "when it changes".
+        """Advance an Incident by one step. Return the requeue delay in seconds, or None to wait for a change.
 
-        Raises ``ClusterError`` when the API server does not answer usefully; the caller retries.
+        Raises ``ClusterError`` if an API request fails; the caller retries.
         """
-        cluster = self._outside.cluster
+        cluster = self._context.cluster
         try:
             incident = Incident.model_validate(await cluster.get(kinds.INCIDENT, namespace, name))
         except NotFound:
             return None
         except ValidationError as error:
-            # A newer version wrote it, and knows more. Nothing that we make of it would be right.
+            # Probably written by a newer version, so any decision based on it could be wrong.
             _log.error("Incident is not readable", incident=f"{namespace}/{name}", error=str(error))
             return None
         if incident.metadata.deletion_timestamp is not None:
@@ -103,20 +103,20 @@ class Coordinator:
         unreported = self._unreported.pop(incident.metadata.uid, None)
         if unreported is not None and unreported.stored_in(incident):
             await self._report(unreported)
-        view, transition = await self._decide(await self._view(incident))
+        view, transition = await self._decide(await self._gather_view(incident))
         archived = LABEL_ARCHIVED in incident.metadata.labels
-        if archived and not transition.status.phase.terminal and await self._brought_back(incident):
+        if archived and not transition.status.phase.terminal and await self._unarchive(incident):
             return 0.0
         if transition.status.phase is Phase.PENDING:
-            self._turns.give_back(incident)
-        self._remember(incident)
+            self._queue.give_back(incident)
+        self._cache_votes(incident)
         await self._quarantine(view, transition)
         patch = status_patch(incident.status, transition.status)
         if patch is None:
             return transition.requeue_seconds
-        patch |= self._beside(incident, transition.status)
+        patch |= self._build_bookkeeping_patch(incident, transition.status)
         body = {"metadata": {"resourceVersion": incident.metadata.resource_version}, "status": patch}
-        self._unreported[incident.metadata.uid] = written = _Written(incident, transition, view)
+        self._unreported[incident.metadata.uid] = written = _SentTransition(incident, transition, view)
         try:
             await cluster.patch(
                 kinds.INCIDENT,
@@ -137,58 +137,58 @@ class Coordinator:
 
     async def _decide(self, view: View) -> tuple[View, Transition]:
         """Decide the next transition, after the extra reads that may make an escalation unnecessary."""
-        outside, incident = self._outside, view.incident
+        context, incident = self._context, view.incident
         transition = decide(view)
         if calls_people(incident, transition):
-            view = await look_again(outside, view)
+            view = await look_again(context, view)
             transition = decide(view)
         if may_have_late_root(incident, transition):
-            namespace = outside.settings.operator_namespace
-            effect = await read_effect(outside.cluster, outside.topologies, incident, namespace)
+            namespace = context.settings.operator_namespace
+            effect = await read_effect(context.cluster, context.topologies, incident, namespace)
             if (waiting := wait_for_root(replace(view, effect=effect))) is not None:
                 return view, waiting
-        return view, await apply_shared_fix(outside, view, transition)
+        return view, await apply_shared_fix(context, view, transition)
 
-    def _beside(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:
-        """What is written with a decision, and is no part of it."""
-        delivered = self._delivered(incident, after)
-        found: dict[str, Any] = {"delivered": delivered} if delivered else {}
+    def _build_bookkeeping_patch(self, incident: Incident, after: IncidentStatus) -> dict[str, Any]:
+        """Return the delivery and plan-ranking fields to write together with a transition."""
+        delivered = self._build_delivered_patch(incident, after)
+        patch: dict[str, Any] = {"delivered": delivered} if delivered else {}
         routed = after.problem is not None and after.problem.initial_severity is not None
         if self._destinations and not routed and not incident.status.phase.terminal:
-            found["problem"] = {"initialSeverity": incident.spec.severity.value}
-        # Renewed only in the write that asks for plans: who proposes and who votes must see one order.
+            patch["problem"] = {"initialSeverity": incident.spec.severity.value}
+        # Refresh only when requesting plans, so that the proposer and the voters rank them identically.
         doubts = [*self._doubts()] if after.planning_serial > incident.status.planning_serial else after.doubts
-        causes = {str(one.cause) for one in after.hypotheses}
+        causes = {str(hypothesis.cause) for hypothesis in after.hypotheses}
         doubted = sorted({name for cause, _, name in (doubt.partition("/") for doubt in doubts) if cause in causes})
-        found |= {"doubts": doubts} if doubts != after.doubts else {}
-        return found | ({"doubted": doubted} if doubted != after.doubted else {})
+        patch |= {"doubts": doubts} if doubts != after.doubts else {}
+        return patch | ({"doubted": doubted} if doubted != after.doubted else {})
 
-    def _delivered(self, incident: Incident, after: IncidentStatus) -> dict[str, int]:
-        """What is new in ``status.delivered``. A destination that is new gets what is written from now on."""
-        begin = dict.fromkeys(self._destinations, last_serial(incident.status.timeline))
-        known = begin | incident.status.delivered
+    def _build_delivered_patch(self, incident: Incident, after: IncidentStatus) -> dict[str, int]:
+        """Return the updates to ``status.delivered``. A new destination receives only future entries."""
+        initial = dict.fromkeys(self._destinations, last_serial(incident.status.timeline))
+        known = initial | incident.status.delivered
         written = incident.model_copy(update={"status": after.model_copy(update={"delivered": known})})
-        marks = begin | incident.status.delivered | dict(self._settled(written))
+        marks = initial | incident.status.delivered | dict(self._settled(written))
         return {name: serial for name, serial in marks.items() if incident.status.delivered.get(name) != serial}
 
-    async def _report(self, written: _Written) -> None:
-        """Log, count and post what a write recorded."""
+    async def _report(self, written: _SentTransition) -> None:
+        """Emit the logs, metrics and Events for a stored transition."""
         incident, transition, view = written.incident, written.transition, written.view
         self._unreported.pop(incident.metadata.uid, None)
         after = transition.status
         for entry in feed.recorded(incident.status, after):
             _log.info(entry.message, incident=incident.key, step=after.phase.value, reason=entry.reason)
         count(self._telemetry, incident, transition, view)
-        await self._suspect(view, transition)
+        await self._raise_suspicion(view, transition)
         for announcement in transition.announcements:
-            await self._announce(incident, announcement, last_serial(after.timeline))
+            await self._create_event(incident, announcement, last_serial(after.timeline))
 
-    async def _brought_back(self, incident: Incident) -> bool:
-        """An archived Incident goes on: whoever starts meanwhile must see it. False where that cannot be said of it."""
+    async def _unarchive(self, incident: Incident) -> bool:
+        """Unarchive a reopened Incident so that it is listed after a restart. Return False if that is forbidden."""
         meta = incident.metadata
         try:
             await change(
-                self._outside.cluster, Change(meta.namespace or "", meta.name, meta.resource_version, archived=False)
+                self._context.cluster, Change(meta.namespace or "", meta.name, meta.resource_version, archived=False)
             )
         except Forbidden:
             return False
@@ -196,45 +196,45 @@ class Coordinator:
             pass
         return True
 
-    async def _view(self, incident: Incident) -> View:
-        now = self._outside.clock.now()
-        if (following := self._turns.saw(incident, now)) is not None and self.wake is not None:
-            self.wake(*following)
-        if incident.status.phase is Phase.PENDING and (waits := self._turns.take(incident, now)):
-            return View(now=now, incident=incident, settings=self._outside.settings, waits_seconds=waits)
-        view = await gather_view(self._outside, incident, self._earlier_votes(incident))
+    async def _gather_view(self, incident: Incident) -> View:
+        now = self._context.clock.now()
+        if (next_key := self._queue.saw(incident, now)) is not None and self.wake is not None:
+            self.wake(*next_key)
+        if incident.status.phase is Phase.PENDING and (delay := self._queue.take(incident, now)):
+            return View(now=now, incident=incident, settings=self._context.settings, waits_seconds=delay)
+        view = await gather_view(self._context, incident, self._get_earlier_votes(incident))
         hypotheses = incident.status.hypotheses if is_waiting(incident) else []
         if incident.status.phase is Phase.DIAGNOSING and (diagnosis := view.said(Role.DIAGNOSIS, Diagnosis)):
             hypotheses = diagnosis.hypotheses
         return replace(view, correlation=await self._failures.correlate(incident, hypotheses))
 
-    def _earlier_votes(self, incident: Incident) -> dict[str, tuple[str, ...]]:
-        """Votes of the present round: recorded in status, and seen by this process before."""
+    def _get_earlier_votes(self, incident: Incident) -> dict[str, tuple[str, ...]]:
+        """Return the current round's earlier votes, from the status and from this process's cache."""
         uid, round_ = incident.metadata.uid, incident.status.consensus.round
-        found: dict[str, list[str]] = {}
+        by_agent: dict[str, list[str]] = {}
         for vote in incident.status.consensus.votes:
-            found.setdefault(vote.agent, []).append(vote.envelope)
-        for (seen_uid, seen_round, agent), envelope in self._seen.items():
+            by_agent.setdefault(vote.agent, []).append(vote.envelope)
+        for (seen_uid, seen_round, agent), envelope in self._vote_cache.items():
             if (seen_uid, seen_round) == (uid, round_):
-                found.setdefault(agent, []).append(envelope)
-        return {agent: tuple(envelopes) for agent, envelopes in found.items()}
+                by_agent.setdefault(agent, []).append(envelope)
+        return {agent: tuple(envelopes) for agent, envelopes in by_agent.items()}
 
-    def _remember(self, incident: Incident) -> None:
+    def _cache_votes(self, incident: Incident) -> None:
         if incident.status.phase is not Phase.VOTING:
             return
         uid, consensus = incident.metadata.uid, incident.status.consensus
         for agent, envelope in votes_of(incident, (member.agent for member in consensus.members)).items():
-            self._seen.setdefault((uid, consensus.round, agent), envelope)
-        while len(self._seen) > REMEMBERED_VOTES:
-            self._seen.popitem(last=False)
+            self._vote_cache.setdefault((uid, consensus.round, agent), envelope)
+        while len(self._vote_cache) > REMEMBERED_VOTES:
+            self._vote_cache.popitem(last=False)
 
     async def _quarantine(self, view: View, transition: Transition) -> None:
-        """Recorded on the Agents before the round is decided; the first proof stays."""
+        """Record quarantines on the Agents before the round is decided. An existing proof is never replaced."""
         for agent, quarantine in transition.quarantines:
-            known = next((a for a in view.agents if a.metadata.name == agent), None)
-            if known is None or known.status.quarantine is not None:
+            resource = next((a for a in view.agents if a.metadata.name == agent), None)
+            if resource is None or resource.status.quarantine is not None:
                 continue
-            await self._outside.cluster.patch(
+            await self._context.cluster.patch(
                 kinds.AGENT,
                 None,
                 agent,
@@ -243,20 +243,20 @@ class Coordinator:
                 subresource="status",
                 field_manager=FIELD_MANAGER_COORDINATOR,
             )
-            self._telemetry.agent_quarantined(known.spec.role.value, quarantine.offence.value)
+            self._telemetry.agent_quarantined(resource.spec.role.value, quarantine.offence.value)
 
-    async def _suspect(self, view: View, transition: Transition) -> None:
-        """Raise ``Agent.status.suspicion``, once a round. It takes no vote away, so losing a count harms nobody."""
+    async def _raise_suspicion(self, view: View, transition: Transition) -> None:
+        """Increment ``Agent.status.suspicion`` once per round. It is informational, so failed writes are ignored."""
         for agent in sorted({s.agent for s in transition.suspicions} | set(transition.silent)):
-            known = next((a for a in view.agents if a.metadata.name == agent), None)
-            if known is None:
+            resource = next((a for a in view.agents if a.metadata.name == agent), None)
+            if resource is None:
                 continue
             try:
-                await self._outside.cluster.patch(
+                await self._context.cluster.patch(
                     kinds.AGENT,
                     None,
                     agent,
-                    {"status": {"suspicion": known.status.suspicion + 1}},
+                    {"status": {"suspicion": resource.status.suspicion + 1}},
                     patch_type=PatchType.MERGE,
                     subresource="status",
                     field_manager=FIELD_MANAGER_COORDINATOR,
@@ -264,22 +264,22 @@ class Coordinator:
             except ClusterError:
                 continue
 
-    async def _announce(self, incident: Incident, announcement: Announcement, serial: int) -> None:
-        """Post an Event. The name is derived, so that a repeated try posts no second one."""
+    async def _create_event(self, incident: Incident, announcement: Announcement, serial: int) -> None:
+        """Create an Event with a deterministic name, so that a retry does not duplicate it."""
         body = event(
             incident,
             announcement.reason,
             announcement.message,
             key=str(serial),
-            now=self._outside.clock.now(),
+            now=self._context.clock.now(),
             warning=announcement.warning,
         )
         try:
-            await self._outside.cluster.create(
+            await self._context.cluster.create(
                 kinds.EVENT, incident.metadata.namespace, body, field_manager=FIELD_MANAGER_COORDINATOR
             )
         except AlreadyExists:
             return
         except ClusterError:
-            # An Event is a courtesy: the same story is in status.timeline, which is stored already.
+            # Events are best-effort: status.timeline already has the same information.
             return

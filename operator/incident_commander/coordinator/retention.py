@@ -1,4 +1,4 @@
-"""Which Incidents that have ended are kept, and for how long; the others are deleted, and what is kept is archived."""
+"""Retention of finished Incidents: expired ones are deleted and the rest are archived."""
 
 from __future__ import annotations
 
@@ -23,20 +23,20 @@ from incident_commander.ports.cluster import pages
 
 SWEEP_SECONDS = 3600.0
 STORED_SECONDS = 60.0
-"""Until the executor has put aside what guards may ask of many Incidents: after an upgrade, or a restored backup."""
+"""Time for the executor to save the attempt history after an upgrade or a restore."""
 MORE_SECONDS = 5.0
 MOST_AT_ONCE = 200
-"""Deleted or labelled before others have their turn."""
+"""Maximum number of Incidents deleted or labelled in one batch."""
 PAGE_PAUSE_SECONDS = 0.25
 YIELD_SECONDS, MOST_YIELDS = 2.0, 60
-"""A sweep waits for what is urgent, two minutes in all: the API server forgets where a list was after five."""
+"""A sweep yields to urgent work for at most two minutes, because a list's continue token expires after five."""
 
 _log = structlog.get_logger(__name__)
 
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """Zero is no limit."""
+    """Retention limits by age and count. Zero means unlimited."""
 
     days: int = 30
     count: int = 2000
@@ -44,9 +44,10 @@ class Rule:
 
 @dataclass(frozen=True, slots=True)
 class Ended:
-    """An Incident that may go. ``settled``: its alerts are resolved, and nothing was changed for it.
+    """An Incident that is eligible for deletion.
 
-    ``waits``: a sink of audit events still lacks something of it.
+    ``settled`` means that its alerts are resolved and it has no attempts. ``waits`` means that an audit sink has not
+    received all of its events.
     """
 
     namespace: str
@@ -61,39 +62,42 @@ class Ended:
 def ended(
     incident: Object, stored: Collection[tuple[str, str]], now: datetime, sinks: Collection[str] = ()
 ) -> Ended | None:
-    """The Incident (as JSON) if it may go at all: it has ended, is accounted for, and nobody pinned it."""
+    """Return a deletion candidate if the Incident is finished, recorded and not pinned, otherwise None."""
     at = over_since(incident, stored, now)
     if at is None or fields.text(incident, "metadata", "labels", LABEL_KEEP) == "true":
         return None
     if not fields.mapping(incident, "status", "impact") and now - at < 2 * PATIENCE:
-        return None  # its record is still to be written, on which reports and the memory rest
+        return None  # Its history record, which reports depend on, has not been written yet.
     alerts = fields.items(incident, "spec", "alerts")
     resolved = all(fields.text(alert, "status") == AlertStatus.RESOLVED for alert in alerts)
     settled = resolved and not fields.items(incident, "status", "execution", "attempts")
     uid, version = (fields.text(incident, "metadata", key) for key in ("uid", "resourceVersion"))
     if LABEL_RESTORED in fields.strings(incident, "metadata", "labels"):
-        at = fields.created(incident) or at  # somebody has just wanted it back
+        at = fields.created(incident) or at  # Retention restarts when an Incident is restored.
     waits = bool(waits_for(incident, sinks, now))
     return Ended(fields.namespace(incident), fields.name(incident), uid, version, at, settled, waits)
 
 
 def surplus(found: Sequence[Ended], now: datetime, rule: Rule) -> list[Ended]:
-    """What goes, the oldest first. Beyond the number first what is settled: the rest can still be undone, or fires.
+    """Return the Incidents to delete: expired ones, oldest first, then those over the count limit.
 
-    What a sink lacks goes for its age only when ``waits_for`` gives up, and beyond the number last.
+    Over the limit, settled Incidents go first, since the others may be firing or need an undo. Incidents with
+    undelivered audit events go last, and do not expire until ``waits_for`` times out.
     """
-    since = now - timedelta(days=rule.days)
-    old = [one for one in found if rule.days and one.at < since and not one.waits]
-    left = [one for one in found if not rule.days or one.at >= since or one.waits]
-    left.sort(key=lambda one: (one.waits, not one.settled, one.at))
-    return sorted(old, key=lambda one: one.at) + (left[: max(0, len(left) - rule.count)] if rule.count else [])
+    cutoff = now - timedelta(days=rule.days)
+    expired = [incident for incident in found if rule.days and incident.at < cutoff and not incident.waits]
+    retained = [incident for incident in found if not rule.days or incident.at >= cutoff or incident.waits]
+    retained.sort(key=lambda incident: (incident.waits, not incident.settled, incident.at))
+    return sorted(expired, key=lambda incident: incident.at) + (
+        retained[: max(0, len(retained) - rule.count)] if rule.count else []
+    )
 
 
 class Retention:
-    """Reads all Incidents every hour, page by page, and keeps a line of each.
+    """Pages through all Incidents every hour, holding only a summary of each in memory.
 
-    ``busy`` answers what the executor still has to do about one that has ended, if anything. ``urgent``: whether
-    somebody waits for a fix right now, for which the API server and this process are needed.
+    ``busy`` returns the executor's pending work for a finished Incident, if any. ``urgent`` returns True while a
+    remediation needs the API server and this process.
     """
 
     def __init__(
@@ -113,76 +117,80 @@ class Retention:
         self._namespace = operator_namespace
         self._busy = busy
         self._sinks = sinks
-        """Of audit events."""
+        """The names of the audit sinks."""
         self._urgent = urgent
         self._yields = 0
-        self._looking: AsyncIterator[bool] | None = None
+        self._current_scan: AsyncIterator[bool] | None = None
         self._due: deque[Ended | Change] = deque()
         self._waited = False
-        self._again = SWEEP_SECONDS
+        self._next_sweep_seconds = SWEEP_SECONDS
 
     async def sweep(self) -> float:
-        """Delete what need not be kept, and archive the rest, in small parts; answers in how many seconds to go on.
+        """Delete or archive one batch of Incidents, and return the seconds until the next call.
 
-        Raises ``ClusterError``. What somebody changed since it was read is left for the next time.
+        An Incident that changed after it was read is left for the next sweep. Raises ``ClusterError``.
         """
         if self._yields < MOST_YIELDS and self._urgent():
             self._yields += 1
             return YIELD_SECONDS
         if not self._due:
-            looking, self._looking = self._looking or self._look(), None
-            if await anext(looking, False):
-                self._looking = looking
+            scan, self._current_scan = self._current_scan or self._scan(), None
+            if await anext(scan, False):
+                self._current_scan = scan
                 return PAGE_PAUSE_SECONDS
         for _ in range(min(MOST_AT_ONCE, len(self._due))):
-            one = self._due.popleft()
+            item = self._due.popleft()
             try:
-                await (self._delete(one) if isinstance(one, Ended) else change(self._cluster, one))
+                await (self._delete(item) if isinstance(item, Ended) else change(self._cluster, item))
             except (NotFound, Conflict, Invalid):
-                continue  # somebody was faster, or it was stored before its schema became stricter
+                continue  # Changed concurrently, or stored before the schema became stricter.
             except Forbidden as error:
-                if isinstance(one, Ended):
+                if isinstance(item, Ended):
                     raise
-                _log.warning("Incidents cannot be archived: every start reads them all", error=str(error))
+                _log.warning(
+                    "Incidents cannot be archived, which slows startup; check RBAC permissions", error=str(error)
+                )
                 self._due.clear()
                 break
         if self._due:
             return MORE_SECONDS
         self._yields = 0
-        return self._again
+        return self._next_sweep_seconds
 
-    async def _look(self) -> AsyncIterator[bool]:
-        """Find out what is due. Yields between two pages: work that goes on for minutes would be taken to hang."""
+    async def _scan(self) -> AsyncIterator[bool]:
+        """Queue the deletions and label changes, yielding between pages so that a long scan does not look stalled."""
         now = self._clock.now()
-        kept = await read_kept_attempts(self._cluster, self._namespace) or []
-        stored = {(past.incident_uid, past.attempt.id) for past in kept}
-        found: list[Ended] = []
+        history = await read_kept_attempts(self._cluster, self._namespace) or []
+        stored = {(past.incident_uid, past.attempt.id) for past in history}
+        finished: list[Ended] = []
         changes: list[Change] = []
         waiting = begun = False
         async for page in pages(self._cluster, kinds.INCIDENT):
             if begun:
                 yield True
             begun = True
-            found += [one for incident in page if (one := ended(incident, stored, now, self._sinks)) is not None]
-            needed = (needed_change(incident, stored, self._needed, now, self._namespace) for incident in page)
-            changes += [one for one in needed if one is not None]
+            finished += [item for incident in page if (item := ended(incident, stored, now, self._sinks)) is not None]
+            needed = (
+                needed_change(incident, stored, self._get_pending_work, now, self._namespace) for incident in page
+            )
+            changes += [item for item in needed if item is not None]
             waiting = waiting or any(waits_to_be_stored(incident, stored, now, self._namespace) for incident in page)
-        # Once: for what waits the second time there is no room.
-        self._again = STORED_SECONDS if waiting and not self._waited else SWEEP_SECONDS
+        # Retry early only once: attempts that are still unstored then do not fit in the ConfigMap.
+        self._next_sweep_seconds = STORED_SECONDS if waiting and not self._waited else SWEEP_SECONDS
         self._waited = waiting
-        going = surplus(found, now, self._rule)
-        if going:
-            _log.info("Ended Incidents are being deleted", count=len(going), kept=len(found) - len(going))
-        gone = {(one.namespace, one.name) for one in going}
-        # What is wanted again comes first: who starts would not see it.
-        self._due.extend(one for one in changes if not one.archived)
-        self._due.extend(going)
-        self._due.extend(one for one in changes if one.archived and (one.namespace, one.name) not in gone)
+        to_delete = surplus(finished, now, self._rule)
+        if to_delete:
+            _log.info("Deleting finished Incidents", count=len(to_delete), kept=len(finished) - len(to_delete))
+        deleted_keys = {(item.namespace, item.name) for item in to_delete}
+        # Unarchive first, because archived Incidents are not listed at startup.
+        self._due.extend(item for item in changes if not item.archived)
+        self._due.extend(to_delete)
+        self._due.extend(item for item in changes if item.archived and (item.namespace, item.name) not in deleted_keys)
 
-    def _needed(self, incident: Object) -> object:
-        """What is still to be done about one that has ended, if anything."""
+    def _get_pending_work(self, incident: Object) -> object:
+        """Return the pending executor work or audit deliveries of a finished Incident, or None."""
         return self._busy(incident) or waits_for(incident, self._sinks, self._clock.now()) or None
 
-    async def _delete(self, one: Ended) -> None:
-        where = (kinds.INCIDENT, one.namespace, one.name)
-        await self._cluster.delete(*where, uid=one.uid, resource_version=one.version)
+    async def _delete(self, incident: Ended) -> None:
+        key = (kinds.INCIDENT, incident.namespace, incident.name)
+        await self._cluster.delete(*key, uid=incident.uid, resource_version=incident.version)

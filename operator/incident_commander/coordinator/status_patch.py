@@ -9,9 +9,9 @@ from incident_commander.evidence.redaction.outbound import redact
 
 
 def status_patch(before: IncidentStatus, after: IncidentStatus) -> dict[str, Any] | None:
-    """Changed top-level fields of status, ``null`` for removed ones; None when nothing changed.
+    """Return a merge patch of the changed status fields, or None if nothing changed.
 
-    ``execution`` is never in it: it is the executor's.
+    ``execution`` is never included, because the executor owns it.
     """
     old, new = before.to_json(), after.to_json()
     patch: dict[str, Any] = {}
@@ -21,13 +21,13 @@ def status_patch(before: IncidentStatus, after: IncidentStatus) -> dict[str, Any
         elif old.get(key) != new[key]:
             value = redact({key: new[key]})[key]
             if old.get(key) != value:
-                patch[key] = _replace(old.get(key), value)
+                patch[key] = _diff(old.get(key), value)
     return patch or None
 
 
-def _replace(old: Any, new: Any) -> Any:
-    """A merge patch merges objects: keys that are gone must be named."""
+def _diff(old: Any, new: Any) -> Any:
+    """Return the merge patch that turns ``old`` into ``new``, with null for removed keys."""
     if isinstance(old, dict) and isinstance(new, dict):
-        merged = {key: _replace(old.get(key), value) for key, value in new.items() if old.get(key) != value}
+        merged = {key: _diff(old.get(key), value) for key, value in new.items() if old.get(key) != value}
         return merged | dict.fromkeys(old.keys() - new.keys())
     return new

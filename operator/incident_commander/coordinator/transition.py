@@ -1,4 +1,4 @@
-"""The result of a decision: the next status, what to announce, when to look again."""
+"""The result of a decision: the next status, the Events to emit and the requeue delay."""
 
 from __future__ import annotations
 
@@ -33,23 +33,26 @@ class Transition:
     requeue_seconds: float | None = None
     quarantines: tuple[tuple[str, Quarantine], ...] = ()
     suspicions: tuple[Suspicion, ...] = ()
-    """What stands in an agent's annotations and cannot be its own honest word."""
+    """Suspicious content found in the agents' annotations."""
     silent: tuple[str, ...] = ()
-    """Members that did not vote in a round that is over."""
+    """Members that did not vote before the round closed."""
 
     def beginning(self, words: str) -> Transition:
-        """The same, and where it says what it came to, this sentence comes first."""
+        """Return a copy with a sentence prepended to the status message, last timeline entry and last Event."""
         *earlier, last = self.status.timeline
         message = f"{words} {last.message[:1].upper()}{last.message[1:]}"[:1024]
         timeline = [*earlier, last.model_copy(update={"message": message})]
         status = self.status.model_copy(update={"message": message, "timeline": timeline})
-        told = (*self.announcements[:-1], *(replace(one, message=message) for one in self.announcements[-1:]))
-        return replace(self, status=status, announcements=told)
+        announcements = (
+            *self.announcements[:-1],
+            *(replace(announcement, message=message) for announcement in self.announcements[-1:]),
+        )
+        return replace(self, status=status, announcements=announcements)
 
 
 @dataclass(slots=True)
 class Draft:
-    """A status in the making: collects fields, conditions, timeline entries and announcements."""
+    """A builder for a Transition, which collects fields, conditions, timeline entries and Events."""
 
     incident: Incident
     now: datetime
@@ -80,7 +83,7 @@ class Draft:
         return self
 
     def tell(self, reason: Reason, message: str, *, warning: bool = False, event: bool = True) -> Draft:
-        """Add a timeline entry, and an Event unless another one says it (see ``_one_event``)."""
+        """Add a timeline entry and, optionally, an Event (subject to ``_select_events``)."""
         entry = TimelineEntry(at=self.now, actor=self.actor, reason=reason, message=message[:1024])
         self.fields["timeline"] = extended(self.fields.get("timeline", self.incident.status.timeline), entry)
         if event:
@@ -88,18 +91,18 @@ class Draft:
         return self
 
     def announce(self, reason: Reason, message: str, *, warning: bool = False) -> Draft:
-        """An Event without a timeline entry."""
+        """Add an Event without a timeline entry."""
         self.announcements.append(Announcement(reason, message, warning))
         return self
 
     def end(self, phase: Phase, outcome: Outcome, reason: Reason, message: str, *, resolved: bool) -> Draft:
-        """A terminal phase, with its outcome and the Resolved condition."""
+        """Set a terminal phase, its outcome and the Resolved condition."""
         self.set(phase=phase, outcome=outcome, message=message[:1024], finished_at=self.now, deadline=None)
         self.condition(ConditionType.RESOLVED, resolved, reason, message)
         return self.tell(reason, message, warning=not resolved)
 
     def done(self, requeue_seconds: float | None = None) -> Transition:
-        """The transition."""
+        """Build the transition."""
         status = self.incident.status
         if "phase" in self.fields and "timeline" in self.fields:
             *earlier, last = self.fields["timeline"]
@@ -109,7 +112,7 @@ class Draft:
             status = status.model_copy(update={"observed_generation": self.incident.metadata.generation, **self.fields})
         return Transition(
             status,
-            _one_event(self.announcements, self.fields.get("phase")),
+            _select_events(self.announcements, self.fields.get("phase")),
             requeue_seconds,
             tuple(self.quarantines),
             tuple(self.suspicions),
@@ -117,16 +120,18 @@ class Draft:
         )
 
 
-_ABOUT_AGENTS = frozenset({Reason.AGENT_QUARANTINED, Reason.STATEMENT_REFUSED})
-_PASSED_THROUGH = frozenset({Phase.VOTING, Phase.EXECUTING})
-"""Left within seconds, by what agents and the executor answer; and that has an Event in any case."""
+_AGENT_REASONS = frozenset({Reason.AGENT_QUARANTINED, Reason.STATEMENT_REFUSED})
+_TRANSIENT_PHASES = frozenset({Phase.VOTING, Phase.EXECUTING})
+"""Phases that last only seconds and are always followed by an Event."""
 
 
-def _one_event(told: Sequence[Announcement], phase: Phase | None) -> tuple[Announcement, ...]:
-    """One Event where an Incident comes to rest; what led there is in the timeline, and costs no write of its own.
+def _select_events(announcements: Sequence[Announcement], phase: Phase | None) -> tuple[Announcement, ...]:
+    """Return the Events about agents, plus the last other Event. Earlier steps are only in the timeline.
 
-    What an agent did is a story of its own, and a warning is never kept back.
+    In a transient phase, only warnings qualify.
     """
-    about_agents = [a for a in told if a.reason in _ABOUT_AGENTS]
-    rest = [a for a in told if a.reason not in _ABOUT_AGENTS and (a.warning or phase not in _PASSED_THROUGH)]
+    about_agents = [a for a in announcements if a.reason in _AGENT_REASONS]
+    rest = [
+        a for a in announcements if a.reason not in _AGENT_REASONS and (a.warning or phase not in _TRANSIENT_PHASES)
+    ]
     return (*about_agents, *rest[-1:])

@@ -1,4 +1,4 @@
-"""What one transition means for the operator's own metrics."""
+"""The operator's metrics for Incident transitions."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from incident_commander.history import feed
 from incident_commander.ports import Telemetry
 
 _RECOVERED = frozenset({Outcome.REMEDIATED, Outcome.PREVENTED, Outcome.SELF_HEALED})
-_HELD_UP = frozenset({Reason.FREEZE_WINDOW, Reason.HELD_UP})
+_DEFERRAL_REASONS = frozenset({Reason.FREEZE_WINDOW, Reason.HELD_UP})
 _DECIDED = {
     RoundDecision.CERTIFIED: Decision.APPROVE,
     RoundDecision.REJECTED: Decision.REJECT,
@@ -23,18 +23,18 @@ _DECIDED = {
 
 
 def count(telemetry: Telemetry, incident: Incident, transition: Transition, view: View) -> None:
-    """A transition that was stored."""
+    """Update the metrics for a stored transition."""
     roles = {agent.metadata.name: agent.spec.role.value for agent in view.agents}
     for event in feed.happened(incident, transition.status, view.now):
         if isinstance(event, feed.RoundDecided):
-            _round(telemetry, event, [roles.get(agent, "unknown") for agent in transition.silent])
+            _count_round(telemetry, event, [roles.get(agent, "unknown") for agent in transition.silent])
         else:
-            _count(telemetry, event, incident.spec.severity.value)
-    _refusals(telemetry, transition, roles)
-    _held_up(telemetry, incident.status, transition.status, view)
+            _count_event(telemetry, event, incident.spec.severity.value)
+    _count_refusals(telemetry, transition, roles)
+    _count_deferral(telemetry, incident.status, transition.status, view)
 
 
-def _round(telemetry: Telemetry, ended: feed.RoundDecided, silent: Sequence[str]) -> None:
+def _count_round(telemetry: Telemetry, ended: feed.RoundDecided, silent: Sequence[str]) -> None:
     telemetry.round_decided(ended.decision.value, ended.seconds)
     decided = _DECIDED.get(ended.decision)
     for vote in ended.votes:
@@ -44,7 +44,7 @@ def _round(telemetry: Telemetry, ended: feed.RoundDecided, silent: Sequence[str]
         telemetry.dissented(role, "Silent")
 
 
-def _count(telemetry: Telemetry, event: feed.Event, severity: str) -> None:
+def _count_event(telemetry: Telemetry, event: feed.Event, severity: str) -> None:
     match event:
         case feed.PhaseChanged(before, after, seconds):
             if before is Phase.PENDING:
@@ -66,19 +66,19 @@ def _count(telemetry: Telemetry, event: feed.Event, severity: str) -> None:
                 telemetry.recovered(outcome.value, firing_seconds)
 
 
-def _refusals(telemetry: Telemetry, transition: Transition, roles: Mapping[str, str]) -> None:
+def _count_refusals(telemetry: Telemetry, transition: Transition, roles: Mapping[str, str]) -> None:
     for suspicion in transition.suspicions:
         telemetry.statement_refused(roles.get(suspicion.agent, "unknown"), suspicion.offence.value)
     for agent in transition.silent:
         telemetry.statement_refused(roles.get(agent, "unknown"), "Silent")
 
 
-def _held_up(telemetry: Telemetry, before: IncidentStatus, after: IncidentStatus, view: View) -> None:
-    """A plan that is not put to the vote for now: once for each thing that it waits for."""
-    found = find_condition(after.conditions, ConditionType.CONSENSUS_REACHED)
-    known = find_condition(before.conditions, ConditionType.CONSENSUS_REACHED)
+def _count_deferral(telemetry: Telemetry, before: IncidentStatus, after: IncidentStatus, view: View) -> None:
+    """Count a deferred vote, once for each distinct blocker."""
+    current = find_condition(after.conditions, ConditionType.CONSENSUS_REACHED)
+    previous = find_condition(before.conditions, ConditionType.CONSENSUS_REACHED)
     proposal = view.proposal
-    if found is None or found.reason not in _HELD_UP or proposal is None or proposal.hold is None:
+    if current is None or current.reason not in _DEFERRAL_REASONS or proposal is None or proposal.hold is None:
         return
-    if known is None or (known.reason, known.message) != (found.reason, found.message):
+    if previous is None or (previous.reason, previous.message) != (current.reason, current.message):
         telemetry.guard_refused(proposal.hold.guard, proposal.hold.reason, "Waiting")

@@ -1,4 +1,4 @@
-"""People are told once a day that a feature cannot be used as it is configured. Incidents go on without."""
+"""Daily reports of an optional feature that is disabled by invalid settings."""
 
 from __future__ import annotations
 
@@ -12,29 +12,29 @@ from incident_commander.errors import AlreadyExists
 from incident_commander.history.events import event_about
 from incident_commander.ports import Clock, Cluster
 
-_A_DAY = 86400.0
+_REPORT_INTERVAL_SECONDS = 86400.0
 
 _log = structlog.get_logger(__name__)
 
 
 class Unusable:
-    """In the log at once, and by an Event a day about the ConfigMap that has the settings."""
+    """Logs a configuration error immediately, and emits a daily Event on the settings ConfigMap."""
 
     def __init__(self, cluster: Cluster, clock: Clock, config_map: tuple[str, str], reason: str, message: str) -> None:
-        """``config_map``: namespace and name. ``message``: what does not happen, and why."""
+        """Log the error. ``config_map`` is (namespace, name); ``message`` names the disabled feature and the cause."""
         self._cluster = cluster
         self._clock = clock
         self._namespace, self._name = config_map
         self._reason = reason
         self._message = message
-        _log.error("Settings cannot be used, and Incidents go on without", config_map=self._name, why=message)
+        _log.error("Invalid settings; continuing without the feature", config_map=self._name, why=message)
 
     async def tell(self) -> float:
-        """Answers in how many seconds to say it again. Raises ``ClusterError``."""
+        """Emit today's Event and return the seconds until the next one. Raises ``ClusterError``."""
         now = self._clock.now()
-        about = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": self._namespace, "name": self._name}
+        config_map = {"apiVersion": "v1", "kind": "ConfigMap", "namespace": self._namespace, "name": self._name}
         key = f"{now:%Y-%m-%d}/{self._message}"
-        body = event_about(about, self._reason, self._message, key=key, now=now, warning=True)
-        with contextlib.suppress(AlreadyExists):  # of the process that was here before
+        body = event_about(config_map, self._reason, self._message, key=key, now=now, warning=True)
+        with contextlib.suppress(AlreadyExists):  # Created before a restart.
             await self._cluster.create(kinds.EVENT, self._namespace, body, field_manager=FIELD_MANAGER_COORDINATOR)
-        return _A_DAY
+        return _REPORT_INTERVAL_SECONDS

@@ -1,4 +1,4 @@
-"""Everything that a decision about one Incident may look at, gathered beforehand."""
+"""The inputs to a decision about one Incident, gathered in advance."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ B = TypeVar("B", bound=BaseModel)
 
 
 class TargetState(enum.StrEnum):
-    """What the API server says about the target. UNKNOWN: it could not be asked."""
+    """The target's state on the API server. UNKNOWN means that it could not be determined."""
 
     PRESENT = "Present"
     MISSING = "Missing"
@@ -36,32 +36,32 @@ class TargetState(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class CoordinatorSettings:
-    """How long (seconds) each stage may take before people are asked."""
+    """The coordinator's limits, including each phase's timeout before escalation."""
 
     diagnosis_seconds: int = 60
     start_seconds: int = 60
-    """What a silent diagnosis agent gets on top, once: it may have to start on another node first."""
+    """A one-time extension for an unresponsive diagnosis agent, which may be starting on another node."""
     planning_seconds: int = 60
-    """An outage is when machines are slow: a plan that comes late is better than a person who is woken."""
+    """Generous, because nodes are slow during an outage and a late plan is better than a page."""
     hold_seconds: int = 1800
-    """How long a plan may wait for a freeze window, a cool-down or another Incident to end before people are asked."""
+    """How long a plan may wait for a freeze window, a cooldown or another Incident."""
     execution_seconds: int = 600
     undo_seconds: int = 300
     look_seconds: float = 15.0
-    """How often, while a person is waited for, it is looked whether what the plan changes is still there."""
+    """Interval for checking that a plan awaiting approval is still current."""
     vote_grace_seconds: float = 0.5
     """How long a quorum waits for the votes still missing, so that dissent is on record."""
     unhurried_grace_seconds: float = 5.0
-    """The same where nothing is done at once: a person reads the votes first."""
+    """The vote grace period when the plan is not executed automatically."""
     min_confidence: int = MIN_CONFIDENCE
     diagnosed_at_once: int = 5
-    """Incidents that agents gather evidence for at the same time."""
+    """Maximum number of concurrent diagnoses."""
     operator_namespace: str = "incident-commander"
 
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """``statements`` and ``votes``: by agent, opened and verified. ``invalid``: why the others do not count."""
+    """A snapshot for one decision. ``statements`` are verified and keyed by agent; ``invalid`` lists the rest."""
 
     now: datetime
     incident: Incident
@@ -71,7 +71,7 @@ class View:
     vote_envelopes: Mapping[str, str] = field(default_factory=dict)
     earlier_votes: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     cited: Mapping[str, Object] = field(default_factory=dict)
-    """Objects that votes cite, as the API server has them now, by reference."""
+    """The live objects that votes cite, by reference."""
     outside: tuple[str, ...] = ()
     """How the proposal differs from what the catalogue yields from unchanged objects."""
     proposal_envelope: str = ""
@@ -80,43 +80,43 @@ class View:
     policy: RemediationPolicy | None = None
     target: TargetState = TargetState.UNKNOWN
     stale: str = ""
-    """What changed of the plan's objects while a person is waited for; empty for nothing."""
+    """How the plan's objects changed while it awaited approval; empty if they did not."""
     observation: Observation | None = None
     last_look: bool = False
-    """Whether that was measured right before people are called."""
+    """True if the observation is the final check before an escalation."""
     waits_seconds: float = 0.0
-    """More than 0 while it is Pending and not its turn: when to ask again."""
+    """The requeue delay while the Incident is queued for diagnosis, otherwise 0."""
     effect: Effect | None = None
-    """What it is the effect of; read while it is Pending."""
+    """The link to the root Incident that caused this one."""
     correlation: Correlation | None = None
     """Failures in all namespaces; read only while a shared cause is possible."""
     undo_seen: bool | None = None
     """Whether the target shows the pre-image again; None when it could not be read."""
     undo_waits: str = ""
-    """Why pods do not follow the template that was put back; empty where they do."""
+    """Why the restored pod template is not rolling out; empty if it is."""
 
     @property
     def mode(self) -> Mode:
-        """What the policy allows."""
+        """The mode of the effective policy."""
         return mode_of(self.policy)
 
     def said(self, role: Role, type_: type[B]) -> B | None:
-        """The verified statement of the agent with that role, the latest when several share it."""
-        latest = self._latest(role, type_)
+        """Return the body of the latest verified statement with this role and type, or None."""
+        latest = self._find_latest(role, type_)
         return latest.body if latest is not None and isinstance(latest.body, type_) else None
 
     def said_at(self, role: Role, type_: type[B]) -> datetime | None:
-        """When that statement was made."""
-        latest = self._latest(role, type_)
+        """Return the issue time of the latest verified statement with this role and type, or None."""
+        latest = self._find_latest(role, type_)
         return latest.issued_at if latest is not None else None
 
-    def _latest(self, role: Role, type_: type[B]) -> Statement | None:
-        found = (s for s in self.statements.values() if s.role == role.value and isinstance(s.body, type_))
-        return max(found, key=lambda s: s.issued_at, default=None)
+    def _find_latest(self, role: Role, type_: type[B]) -> Statement | None:
+        matching = (s for s in self.statements.values() if s.role == role.value and isinstance(s.body, type_))
+        return max(matching, key=lambda s: s.issued_at, default=None)
 
     @property
     def proposal(self) -> Proposal | None:
-        """Resolution's answer to the present request for plans."""
+        """The resolution agent's proposal for the current planning serial."""
         proposal = self.said(Role.RESOLUTION, Proposal)
         serial = self.incident.status.planning_serial
         return proposal if proposal is not None and proposal.serial == serial else None
@@ -128,12 +128,12 @@ class View:
         return deadline is not None and self.now >= deadline
 
     def until_deadline(self, at_most: float = 60.0) -> float:
-        """Seconds to wait for the deadline, at least a little."""
+        """Return the seconds until the deadline, clamped between 0.1 and ``at_most``."""
         deadline = self.incident.status.deadline
         if deadline is None:
             return at_most
         return max(0.1, min(at_most, (deadline - self.now).total_seconds()))
 
     def after(self, seconds: float) -> datetime:
-        """``now`` plus seconds."""
+        """Return the time ``seconds`` after ``now``."""
         return self.now + timedelta(seconds=seconds)

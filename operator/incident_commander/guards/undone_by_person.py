@@ -52,7 +52,7 @@ def not_undone(given: GuardInput) -> GuardVerdict:
         is_invalid = annotation and fields.parse_moment(annotation) is None
         warning = f" ({ANNOTATION_ALLOWED_SINCE} is {annotation!r}, which is not a timestamp)" if is_invalid else ""
         return deny(
-            REASON, f"{description}, so remediation is blocked{warning}. To allow it again, run: {allowing(target)}"
+            REASON, f"{description}; remediation is blocked until re-enabled{warning}: {allowing(target)}"
         )
     return allow("NotUndone")
 

@@ -1,4 +1,4 @@
-"""Runbooks become candidate plans with digests. Pure.
+"""Pure derivation of candidate plans from Runbooks.
 
-For the agents, who propose and vote, and for whoever checks a plan again before it is carried out.
+Agents use it to propose and vote, and the executor to check a plan again before executing it.
 """

@@ -209,8 +209,8 @@ def _find_replaced_pods(step: Step, situation: Situation) -> list[Object]:
 
 
 def _running_pods(situation: Situation) -> list[Object]:
-    own = situation.related.get(kinds.POD.resource, ())
-    return [pod for pod in own if not pods.finished(pod) and not pods.terminating(pod)]
+    target_pods = situation.related.get(kinds.POD.resource, ())
+    return [pod for pod in target_pods if not pods.finished(pod) and not pods.terminating(pod)]
 
 
 def _may_have_served(pod: Object) -> bool:
@@ -223,7 +223,10 @@ def _may_have_served(pod: Object) -> bool:
 
 
 def _find_data_folder(obj: Object, owner: Object) -> str:
-    """A StatefulSet without a claim stores its data in its pods; for other workloads the mount path decides."""
+    """Return the path of data that exists only in the pod, or an empty string.
+
+    A StatefulSet without a claim stores its data in its pods; for other workloads the mount path decides.
+    """
     if fields.text(owner, "kind") == "StatefulSet":
         return only_copy(obj, alone=False) if has_claims(obj) else local_data(obj)
     return only_copy(obj, alone=fields.integer(owner, "spec", "replicas") == 1)

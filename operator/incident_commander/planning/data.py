@@ -1,4 +1,4 @@
-"""What a plan must not do to data, however sure the diagnosis is. Pure."""
+"""Data-loss checks, which apply regardless of the diagnosis confidence. Pure."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from incident_commander.evidence.trim import notes
 from incident_commander.planning.blast_radius import RESTORES_RELEASE, StepImpact, compute_impact
 from incident_commander.planning.policy import bounds_of
 
-_WARNS = re.compile(
+_RESTART_WARNING = re.compile(
     r"\b(?:do not|don't|never|must not) (?:be )?(?:restart|kill|evict|(?:delete|replace) (?:th\w+ |its )?pods?\b)",
     re.IGNORECASE,
 )
@@ -28,7 +28,8 @@ def require_data_kept(
     if "migrated" in hypothesis.facts and any(step.action in RESTORES_RELEASE for step in plan.steps):
         raise Refusal(
             "DataMigrated",
-            f"this revision has migrated its data, which the one before may spoil: {hypothesis.facts['migrated']}",
+            "this revision has migrated its data, which the previous revision could corrupt: "
+            f"{hypothesis.facts['migrated']}",
         )
     for step in plan.steps:
         if step.verb is not Verb.NONE:
@@ -46,11 +47,11 @@ def require_no_data_loss(impact: StepImpact, policy: RemediationPolicy | None) -
     """Raise ``Refusal`` (``RestartUnwanted``, ``LocalData``) if a step replaces pods that must keep running."""
     for obj in impact.interrupted:
         for _, key, note in notes(obj):
-            if _WARNS.search(note):
-                raise Refusal("RestartUnwanted", f"annotation {key} of {reference(obj)} warns of a restart")
+            if _RESTART_WARNING.search(note):
+                raise Refusal("RestartUnwanted", f"annotation {key} of {reference(obj)} warns against a restart")
     if impact.local_data and not bounds_of(policy).delete_empty_dir_data:
         raise Refusal(
             "LocalData",
             f"{reference(impact.interrupted[0])} keeps data in {impact.local_data[0]}, an emptyDir, which would be"
-            " lost; set spec.limits.deleteEmptyDirData in the policy where that does no harm",
+            " lost; set spec.limits.deleteEmptyDirData in the policy if the data is disposable",
         )

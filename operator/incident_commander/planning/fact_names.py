@@ -1,4 +1,4 @@
-"""Facts that runbooks refer to and no diagnosis gives: misspelt, or of another cause."""
+"""Validation of the facts that Runbooks reference, to catch typos and facts of other causes."""
 
 from __future__ import annotations
 
@@ -11,25 +11,27 @@ from incident_commander.evidence.gaps import listed
 from incident_commander.planning.template import references
 
 FactNames = Mapping[Cause, frozenset[str]]
-"""What a hypothesis of each cause may carry."""
+"""The fact names that a hypothesis of each cause can have."""
 
 
 def unknown_facts(runbook: Runbook, known: FactNames) -> list[str]:
-    """A sentence for each reference that no cause of the runbook ever fulfils: its step is never planned.
+    """Return an error for each referenced fact that none of the Runbook's causes provides.
 
-    It names the place, the fact, and the nearest that there are.
+    Such a step can never be planned. Each error gives the field path, the fact and the closest valid names.
     """
     causes = runbook.spec.match.causes
-    given = frozenset[str]().union(*(known.get(cause, frozenset()) for cause in causes))
-    found = []
-    for place, name in _referred(runbook):
-        if name not in given:
-            told = f"Runbook {runbook.metadata.name}: {place}: ${{facts.{name}}} is never known for {listed(causes, 3)}"
-            found.append(f"{told}; {_instead(name, given, known)}")
-    return found
+    available = frozenset[str]().union(*(known.get(cause, frozenset()) for cause in causes))
+    errors = []
+    for path, name in _list_fact_references(runbook):
+        if name not in available:
+            message = (
+                f"Runbook {runbook.metadata.name}: {path}: ${{facts.{name}}} is not available for {listed(causes, 3)}"
+            )
+            errors.append(f"{message}; {_suggest_fact(name, available, known)}")
+    return errors
 
 
-def _referred(runbook: Runbook) -> Iterator[tuple[str, str]]:
+def _list_fact_references(runbook: Runbook) -> Iterator[tuple[str, str]]:
     for index, step in enumerate(runbook.spec.steps):
         for key, text in step.parameters.items():
             for reference in references(text):
@@ -38,11 +40,11 @@ def _referred(runbook: Runbook) -> Iterator[tuple[str, str]]:
                     yield f"spec.steps[{index}].parameters.{key}", name
 
 
-def _instead(name: str, given: frozenset[str], known: FactNames) -> str:
-    near = get_close_matches(name, sorted(given), n=3)
-    if near:
-        return f"nearest: {', '.join(near)}"
+def _suggest_fact(name: str, available: frozenset[str], known: FactNames) -> str:
+    close_matches = get_close_matches(name, sorted(available), n=3)
+    if close_matches:
+        return f"nearest: {', '.join(close_matches)}"
     others = [cause for cause, names in known.items() if name in names]
     if others:
         return f"it is a fact of {listed(others, 3)}"
-    return f"known: {', '.join(sorted(given))}"
+    return f"known: {', '.join(sorted(available))}"

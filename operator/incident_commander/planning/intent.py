@@ -47,9 +47,9 @@ def find_step_conflict(step: Step, situation: Situation, policy: RemediationPoli
 
 def is_substitute(plan: Plan, other: Plan) -> bool:
     """Return True if ``other`` only adds capacity or performs a part of ``plan``."""
-    own = {(step.action, str(step.target)) for step in plan.steps}
+    planned = {(step.action, str(step.target)) for step in plan.steps}
     writes = _list_writes(other)
-    return bool(writes) and all(s.action in _ADDS_CAPACITY or (s.action, str(s.target)) in own for s in writes)
+    return bool(writes) and all(s.action in _ADDS_CAPACITY or (s.action, str(s.target)) in planned for s in writes)
 
 
 def add_reported_config_error(hypothesis: Hypothesis, reported: Diagnosis | None) -> Hypothesis:

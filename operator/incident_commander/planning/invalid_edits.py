@@ -33,8 +33,10 @@ def may_be_invalid(step: Step, situation: Situation) -> bool:
         case "CronJob":
             return "activeDeadlineSeconds" not in _changed_fields(step)
         case "ConfigMap":
-            own = pods_of(_find_reader(step, situation), situation.related)
-            return not was_oom_killed(own) and (_has_crashed(own) or not all(map(pods.ready, own)))
+            reader_pods = pods_of(_find_reader(step, situation), situation.related)
+            return not was_oom_killed(reader_pods) and (
+                _has_crashed(reader_pods) or not all(map(pods.ready, reader_pods))
+            )
     return False
 
 
@@ -76,13 +78,13 @@ def was_oom_killed(own: Sequence[Object]) -> bool:
     return any(fields.text(state, "reason") == "OOMKilled" for state in _list_terminations(own))
 
 
-def _has_crashed(own: Sequence[Object]) -> bool:
-    codes = (fields.integer(state, "exitCode") for state in _list_terminations(own))
+def _has_crashed(reader_pods: Sequence[Object]) -> bool:
+    codes = (fields.integer(state, "exitCode") for state in _list_terminations(reader_pods))
     return any(code and code not in _KILLED_EXIT_CODES for code in codes)
 
 
-def _list_terminations(own: Sequence[Object]) -> list[Object]:
-    return [last[1] for pod in own for container in pods.containers(pod) if (last := container.termination())]
+def _list_terminations(reader_pods: Sequence[Object]) -> list[Object]:
+    return [last[1] for pod in reader_pods for container in pods.containers(pod) if (last := container.termination())]
 
 
 def _find_reader(step: Step, situation: Situation) -> Object:
@@ -107,7 +109,10 @@ def _list_changes(step: Step, target: Object) -> Iterator[ValueChange]:
 
 
 def _routes_nowhere(step: Step, situation: Situation) -> bool:
-    """Pods that are not ready count as matches: they may be the destination of a planned switch."""
+    """Return True if the edit left the Service without a matching pod and port.
+
+    Unready pods are treated as matches: they may be the destination of a planned switch.
+    """
     service, changed = situation.target, _changed_fields(step)
     selector = fields.mapping(service, "spec", "selector")
     selected = [

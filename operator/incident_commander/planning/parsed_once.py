@@ -1,4 +1,4 @@
-"""Policies and runbooks are listed for every judgement and hardly ever change: one that reads the same is the same."""
+"""A parse cache for policies and Runbooks, which are listed for every decision but rarely change."""
 
 from __future__ import annotations
 
@@ -10,29 +10,29 @@ from typing import TypeVar
 from incident_commander.evidence import fields
 
 _V = TypeVar("_V")
-_REMEMBERED = 1024
-"""Resources. Who has more policies than that pays for it."""
+_MAX_CACHE_ENTRIES = 1024
+"""Maximum number of cached resources per parser."""
 
 
 def parsed_once(parse: Callable[[Mapping[str, object]], _V]) -> Callable[[Mapping[str, object]], _V]:
-    """Remember for each name what was stored last, and what ``parse`` made of it. What it raises is not remembered.
+    """Cache the latest result of ``parse`` for each resource name. Exceptions are not cached.
 
-    The whole content is compared, not its version: no two clusters, or rehearsals, take each other's for their own.
+    The full content is compared, because resourceVersions can collide between clusters or rehearsals.
     """
-    known: OrderedDict[str, tuple[Mapping[str, object], _V]] = OrderedDict()
+    cache: OrderedDict[str, tuple[Mapping[str, object], _V]] = OrderedDict()
 
     @wraps(parse)
-    def remembering(stored: Mapping[str, object]) -> _V:
+    def parse_cached(stored: Mapping[str, object]) -> _V:
         name = fields.name(stored)
-        before = known.get(name)
-        if before is not None and before[0] == stored:
-            known.move_to_end(name)
-            return before[1]
-        found = parse(stored)
-        known[name] = (stored, found)
-        known.move_to_end(name)
-        if len(known) > _REMEMBERED:
-            known.popitem(last=False)
-        return found
+        entry = cache.get(name)
+        if entry is not None and entry[0] == stored:
+            cache.move_to_end(name)
+            return entry[1]
+        parsed = parse(stored)
+        cache[name] = (stored, parsed)
+        cache.move_to_end(name)
+        if len(cache) > _MAX_CACHE_ENTRIES:
+            cache.popitem(last=False)
+        return parsed
 
-    return remembering
+    return parse_cached

@@ -1,4 +1,4 @@
-"""From hypotheses and runbooks to candidate plans, best first, and why the others are none."""
+"""Ranked candidate plans from hypotheses and Runbooks, with the reason for each rejected Runbook."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ MAX_PLANS = 4
 _RISKS = (Risk.LOW, Risk.MEDIUM, Risk.HIGH)
 
 Situations = Mapping[str, Situation]
-"""What was read, by ``str(TargetRef)``. An object that does not exist is absent."""
+"""Situations keyed by ``str(TargetRef)``. Objects that do not exist have no entry."""
 
 
 @dataclass(frozen=True, slots=True)
 class Declined:
-    """A runbook that matched and is no candidate; ``reason`` is a CamelCase constant."""
+    """A Runbook that matched but was rejected. ``reason`` is a CamelCase constant."""
 
     runbook: str
     reason: str
@@ -57,17 +57,17 @@ class Candidates:
 
     @property
     def message(self) -> str:
-        """Why nothing fits, or what else was considered."""
-        said = "; ".join(f"{d.runbook}: {d.reason} ({d.message})" for d in self.declined)
-        if not self.plans and not said:
+        """A summary of the rejected Runbooks, or a note that none matched."""
+        rejections = "; ".join(f"{d.runbook}: {d.reason} ({d.message})" for d in self.declined)
+        if not self.plans and not rejections:
             return "no runbook matches any of the hypotheses"
-        return said[:1024]
+        return rejections[:1024]
 
 
 def matching(
     incident: Incident, hypotheses: Sequence[Hypothesis], runbooks: Sequence[Runbook], tried: Collection[str]
 ) -> list[tuple[Hypothesis, Runbook]]:
-    """Which runbook would mend which hypothesis: the most confident first, then by priority, then by name."""
+    """Return the matching (hypothesis, Runbook) pairs, sorted by confidence, priority and name."""
     alerts = {alert.name for alert in incident.spec.alerts}
     pairs = [
         (hypothesis, runbook)
@@ -81,12 +81,15 @@ def matching(
 def targets(
     incident: Incident, hypotheses: Sequence[Hypothesis], runbooks: Sequence[Runbook], tried: Collection[str]
 ) -> list[TargetRef]:
-    """The objects whose situation ``candidates`` will ask for."""
-    found: dict[str, TargetRef] = {}
+    """Return the objects whose situations ``candidates`` needs."""
+    by_key: dict[str, TargetRef] = {}
     for hypothesis, runbook in matching(incident, hypotheses, runbooks, tried):
-        wanted = [object_of(incident, hypothesis), *(_ref(incident, hypothesis, s) for s in runbook.spec.steps)]
-        found |= {str(ref): ref for ref in wanted if ref is not None}
-    return list(found.values())
+        refs = [
+            object_of(incident, hypothesis),
+            *(_resolve_target(incident, hypothesis, s) for s in runbook.spec.steps),
+        ]
+        by_key |= {str(ref): ref for ref in refs if ref is not None}
+    return list(by_key.values())
 
 
 def moved(
@@ -96,16 +99,18 @@ def moved(
     tried: Collection[str],
     situations: Situations,
 ) -> list[TargetRef]:
-    """The pods that drains among the candidates would move, known once their nodes have been read."""
-    found: dict[str, TargetRef] = {}
+    """Return the pods that candidate drains would evict. Their nodes must already be in ``situations``."""
+    evicted: dict[str, TargetRef] = {}
     for hypothesis, runbook in matching(incident, hypotheses, runbooks, tried):
-        nodes = [_ref(incident, hypothesis, s) for s in runbook.spec.steps if s.action is ActionName.DRAIN_NODE]
+        nodes = [
+            _resolve_target(incident, hypothesis, s) for s in runbook.spec.steps if s.action is ActionName.DRAIN_NODE
+        ]
         for node in (situations.get(str(ref)) for ref in nodes):
             try:
-                found |= {str(target_of(pod)): target_of(pod) for pod in pods_to_evict(node)} if node else {}
+                evicted |= {str(target_of(pod)): target_of(pod) for pod in pods_to_evict(node)} if node else {}
             except Refusal:
-                continue  # the plan tells why
-    return list(found.values())
+                continue  # Reported when the plan is derived.
+    return list(evicted.values())
 
 
 def candidates(
@@ -119,12 +124,12 @@ def candidates(
     tried: Collection[str],
     check: Callable[[Plan], None] = lambda _: None,
 ) -> Candidates:
-    """Plans issued at ``now``, bounded by the policy. ``tried`` are names of runbooks that had their chance.
+    """Derive and rank the plans that the policy allows, skipping the Runbooks named in ``tried``.
 
-    ``check`` raises ``Refusal`` for a plan that would never be carried out: the next runbook is taken.
+    ``check`` raises ``Refusal`` to reject a plan that could never be executed.
 
-    Ranked by confidence of the hypothesis, then priority of the runbook, then lower risk; what the Incident's status
-    doubts steps back. One plan per runbook, and one that only escalates at most: people need not be asked twice.
+    Plans are ranked by confidence, Runbook priority and lower risk; those in ``status.doubts`` are demoted. There is at
+    most one plan per Runbook and one escalation-only plan.
     """
     plans: list[tuple[Hypothesis, Runbook, Plan]] = []
     declined: list[Declined] = []
@@ -133,8 +138,10 @@ def candidates(
         if any(done.metadata.name == name for _, done, _ in plans):
             continue
         untried = not plans and not incident.status.execution.attempts
-        floored = untried and any(one.reason == "BelowHealthyFloor" for one in declined)
-        advised = _mention_reverted_fix(_by_hand(hypothesis) if floored else hypothesis, runbook, declined)
+        below_healthy_floor = untried and any(rejection.reason == "BelowHealthyFloor" for rejection in declined)
+        advised = _mention_reverted_fix(
+            _recommend_manual_rollback(hypothesis) if below_healthy_floor else hypothesis, runbook, declined
+        )
         try:
             plan = derive(incident, advised, runbook, situations, policy, now)
             check(plan)
@@ -144,10 +151,10 @@ def candidates(
         plans.append((hypothesis, runbook, plan))
     plans.sort(key=lambda p: (-p[0].confidence, -p[1].spec.priority, _RISKS.index(p[2].risk), p[2].runbook))
     _prefer_keeping_edits(plans, situations)
-    _step_back(plans, incident.status.doubts)
+    _demote_failed_fixes(plans, incident.status.doubts)
     chosen: list[Plan] = []
     for _, _, plan in plans:
-        if not (plan.only_asks and any(one.only_asks for one in chosen)):
+        if not (plan.only_asks and any(other.only_asks for other in chosen)):
             chosen.append(plan)
     return Candidates(tuple(chosen[:MAX_PLANS]), tuple(declined))
 
@@ -164,14 +171,14 @@ def _prefer_keeping_edits(plans: list[tuple[Hypothesis, Runbook, Plan]], situati
             return
 
 
-def _step_back(plans: list[tuple[Hypothesis, Runbook, Plan]], doubts: Collection[str]) -> None:
-    """Let fixes that failed before come after others of the same confidence, but not after any that risks more.
+def _demote_failed_fixes(plans: list[tuple[Hypothesis, Runbook, Plan]], doubts: Collection[str]) -> None:
+    """Move previously failed fixes behind others of equal confidence and no higher risk.
 
-    Who votes has the same Incident, and so the same order.
+    Voters read the same Incident, so they derive the same order.
     """
     for start in reversed(range(len(plans))):
-        for at in range(start, len(plans) - 1):
-            (cause, _, plan), (other_cause, _, other) = plans[at : at + 2]
+        for index in range(start, len(plans) - 1):
+            (cause, _, plan), (other_cause, _, other) = plans[index : index + 2]
             if (
                 f"{plan.cause}/{plan.runbook}" not in doubts
                 or f"{other.cause}/{other.runbook}" in doubts
@@ -181,31 +188,31 @@ def _step_back(plans: list[tuple[Hypothesis, Runbook, Plan]], doubts: Collection
                 or _RISKS.index(other.risk) > _RISKS.index(plan.risk)
             ):
                 break
-            plans[at], plans[at + 1] = plans[at + 1], plans[at]
+            plans[index], plans[index + 1] = plans[index + 1], plans[index]
 
 
 def object_of(incident: Incident, hypothesis: Hypothesis) -> TargetRef | None:
-    """What the hypothesis is about: the object it names, else the Incident's target."""
+    """Return the hypothesis's object, falling back to the Incident's target."""
     return hypothesis.object or incident.spec.target_ref
 
 
 def merge_verification(plan: VerificationPlan, policy: RemediationPolicy | None) -> VerificationPlan:
-    """The runbook's verification with the policy's overrides and its PromQL checks added."""
+    """Return the Runbook's verification with the policy's overrides and PromQL checks added."""
     if policy is None:
         return plan
-    wanted = policy.spec.verification
+    overrides = policy.spec.verification
     # The policy's checks first: they must not be crowded out.
-    checks = [*wanted.promql, *plan.promql][:8]
-    return plan.model_copy(update=wanted.model_dump(exclude={"promql"}, exclude_none=True) | {"promql": checks})
+    checks = [*overrides.promql, *plan.promql][:8]
+    return plan.model_copy(update=overrides.model_dump(exclude={"promql"}, exclude_none=True) | {"promql": checks})
 
 
 def _matches(incident: Incident, hypothesis: Hypothesis, runbook: Runbook, alerts: Collection[str]) -> bool:
-    match, about = runbook.spec.match, object_of(incident, hypothesis)
+    match, subject = runbook.spec.match, object_of(incident, hypothesis)
     if hypothesis.cause not in match.causes or hypothesis.confidence < match.min_confidence:
         return False
     if match.alerts and not set(match.alerts) & set(alerts):
         return False
-    return not match.kinds or (about is not None and about.kind in match.kinds)
+    return not match.kinds or (subject is not None and subject.kind in match.kinds)
 
 
 def derive(
@@ -216,36 +223,36 @@ def derive(
     policy: RemediationPolicy | None,
     issued_at: datetime,
 ) -> Plan:
-    """The plan that a runbook yields for a hypothesis: with equal arguments always the same one.
+    """Derive the plan that a Runbook yields for a hypothesis. The result is deterministic.
 
-    Raises ``Refusal``: a precondition does not hold, a fact or an object is missing, an action refuses, or the
-    hypothesis is not sure enough for what is at stake.
+    Raises ``Refusal`` if a precondition fails, a fact or an object is missing, an action refuses, or the confidence is
+    too low for the plan's risk.
     """
-    about = object_of(incident, hypothesis)
+    subject = object_of(incident, hypothesis)
     for precondition in runbook.spec.preconditions:
-        require(precondition, hypothesis, _situation(situations, about))
+        require(precondition, hypothesis, _require_situation(situations, subject))
     values = template.values_of(incident, hypothesis)
     steps: list[Step] = []
-    for wanted in runbook.spec.steps:
-        _allow(policy, wanted.action)
-        told = _with_remedy(wanted, hypothesis, acted=bool(steps))
-        steps.append(_step(incident, hypothesis, told, values, situations, policy, issued_at))
+    for runbook_step in runbook.spec.steps:
+        _require_allowed(policy, runbook_step.action)
+        advised_step = _prepend_remedy(runbook_step, hypothesis, acted=bool(steps))
+        steps.append(_build_step(incident, hypothesis, advised_step, values, situations, policy, issued_at))
         if steps[-1].action is ActionName.DRAIN_NODE:
-            _allow(policy, ActionName.EVICT_POD)
-            steps += _evictions(_situation(situations, steps[-1].target), situations, policy, issued_at)
-    proposal = _proposal(steps, situations)
+            _require_allowed(policy, ActionName.EVICT_POD)
+            steps += _build_evictions(_require_situation(situations, steps[-1].target), situations, policy, issued_at)
+    proposal = _explain_proposal_only(steps, situations)
     plan = Plan(
         incident_uid=incident.metadata.uid,
         issued_at=issued_at,
         runbook=runbook.metadata.name,
         cause=hypothesis.cause,
-        object=about or incident_ref(incident),
+        object=subject or incident_ref(incident),
         steps=steps,
         verification=merge_verification(runbook.spec.verification, policy),
         risk=max((s.risk for s in steps), key=_RISKS.index),
         proposal_only=bool(proposal),
         proposal_reason=proposal[:1024],
-        summary=_summary(steps),
+        summary=_summarize(steps),
     )
     require_data_kept(plan, hypothesis, situations, policy)
     require_sure(plan, hypothesis, situations, policy)
@@ -259,42 +266,44 @@ def derive(
     return with_digest(plan.model_copy(update={"approval_reason": "; ".join(filter(None, reasons))[:1024] or None}))
 
 
-def _step(
+def _build_step(
     incident: Incident,
     hypothesis: Hypothesis,
-    wanted: RunbookStep,
+    runbook_step: RunbookStep,
     values: Mapping[str, str],
     situations: Situations,
     policy: RemediationPolicy | None,
     now: datetime,
 ) -> Step:
-    escalate = wanted.action is ActionName.ESCALATE
+    escalate = runbook_step.action is ActionName.ESCALATE
     expand = template.expand_for_people if escalate else template.expand
-    parameters = {name: expand(text, values) for name, text in wanted.parameters.items()}
-    ref = _ref(incident, hypothesis, wanted)
+    parameters = {name: expand(text, values) for name, text in runbook_step.parameters.items()}
+    ref = _resolve_target(incident, hypothesis, runbook_step)
     if escalate:
-        # People are asked even when there is nothing (any more) to point at.
+        # An escalation must work even without an existing target.
         situation = situations.get(str(ref)) or Situation(target=_as_object(incident))
     else:
-        situation = _situation(situations, ref)
-    name = wanted.action
-    if name not in (ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL) and _reverted(situation, policy):
+        situation = _require_situation(situations, ref)
+    name = runbook_step.action
+    if name not in (ActionName.ESCALATE, ActionName.GITOPS_PROPOSAL) and _would_be_reverted(situation, policy):
         name, parameters = ActionName.GITOPS_PROPOSAL, {"action": name.value, **parameters}
-    return CATALOGUE[name].plan(situation, parameters, bounds=bounds_of(policy), issued_at=now, step_name=wanted.name)
+    return CATALOGUE[name].plan(
+        situation, parameters, bounds=bounds_of(policy), issued_at=now, step_name=runbook_step.name
+    )
 
 
-def _with_remedy(step: RunbookStep, hypothesis: Hypothesis, *, acted: bool) -> RunbookStep:
-    """People are told first what helps; after a fix, not the command that they would have used instead."""
+def _prepend_remedy(step: RunbookStep, hypothesis: Hypothesis, *, acted: bool) -> RunbookStep:
+    """Prepend the remedy to an Escalate step, unless it is a manual command that an earlier step has replaced."""
     remedy = hypothesis.facts.get("remedy", "")
     if step.action is not ActionName.ESCALATE or not remedy or (acted and ": kubectl " in remedy):
         return step
-    first = "${facts.remedy} " if remedy.endswith(".") else "${facts.remedy}. "
-    return step.model_copy(update={"parameters": {name: first + text for name, text in step.parameters.items()}})
+    prefix = "${facts.remedy} " if remedy.endswith(".") else "${facts.remedy}. "
+    return step.model_copy(update={"parameters": {name: prefix + text for name, text in step.parameters.items()}})
 
 
 def _mention_reverted_fix(hypothesis: Hypothesis, runbook: Runbook, declined: Sequence[Declined]) -> Hypothesis:
     """Start an escalation's advice with the reason, if the fix is withheld because a user or pipeline reverted it."""
-    reason = next((one.message for one in declined if one.reason == "UndoneByPerson"), "")
+    reason = next((rejection.message for rejection in declined if rejection.reason == "UndoneByPerson"), "")
     if not reason or any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
         return hypothesis
     reason = reason.partition(": kubectl ")[0]  # The length limit would truncate the command; `show` prints it.
@@ -302,81 +311,81 @@ def _mention_reverted_fix(hypothesis: Hypothesis, runbook: Runbook, declined: Se
     return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
 
 
-def _by_hand(hypothesis: Hypothesis) -> Hypothesis:
-    """With the rollback as its remedy: people may end the last ready pod, and a machine may not."""
+def _recommend_manual_rollback(hypothesis: Hypothesis) -> Hypothesis:
+    """Recommend a manual rollback: a user may take down the last ready pod, but the operator may not."""
     if "remedy" in hypothesis.facts or hypothesis.object is None or not template.goes_back(hypothesis):
         return hypothesis
-    words = template.expand_for_people(template.GO_BACK, template.values_of(Incident(), hypothesis))
-    return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": words}})
+    remedy = template.expand_for_people(template.GO_BACK, template.values_of(Incident(), hypothesis))
+    return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
 
 
-def _evictions(
+def _build_evictions(
     node: Situation, situations: Situations, policy: RemediationPolicy | None, now: datetime
 ) -> Sequence[Step]:
-    """One step for each pod that a drain moves: each is judged by itself, and is carried out or not."""
+    """Build one step per pod that a drain evicts, so that guards check each eviction separately."""
     evict, bounds = CATALOGUE[ActionName.EVICT_POD], bounds_of(policy)
-    found = []
+    steps = []
     for pod in pods_to_evict(node):
-        situation = _situation(situations, target_of(pod))
+        situation = _require_situation(situations, target_of(pod))
         name = eviction_name(target_of(pod))
-        found.append(evict.plan(situation, {}, bounds=bounds, issued_at=now, step_name=name))
-    return found
+        steps.append(evict.plan(situation, {}, bounds=bounds, issued_at=now, step_name=name))
+    return steps
 
 
-def _ref(incident: Incident, hypothesis: Hypothesis, step: RunbookStep) -> TargetRef | None:
+def _resolve_target(incident: Incident, hypothesis: Hypothesis, step: RunbookStep) -> TargetRef | None:
     if step.on == "Target":
         return incident.spec.target_ref
-    about = object_of(incident, hypothesis)
+    subject = object_of(incident, hypothesis)
     if step.on == "Object":
-        return about
+        return subject
     kind, fact = BY_FACT[step.on]
     name = hypothesis.facts.get(fact)
-    if name is None or about is None:
+    if name is None or subject is None:
         return None
-    return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=about.namespace, name=name)
+    return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=subject.namespace, name=name)
 
 
-def _situation(situations: Situations, ref: TargetRef | None) -> Situation:
+def _require_situation(situations: Situations, ref: TargetRef | None) -> Situation:
     if ref is None:
         raise Refusal("NoTarget", "the diagnosis names no object to act on")
-    found = situations.get(str(ref))
-    if found is None:
+    situation = situations.get(str(ref))
+    if situation is None:
         raise Refusal("TargetNotFound", f"{ref} does not exist, or could not be read")
-    return found
+    return situation
 
 
-def _allow(policy: RemediationPolicy | None, action: ActionName) -> None:
-    """What the policy would never let through is no candidate where plans are carried out."""
+def _require_allowed(policy: RemediationPolicy | None, action: ActionName) -> None:
+    """Raise ``Refusal`` if a policy in Approve or Auto mode does not allow the action."""
     if policy is None or policy.spec.mode is Mode.OBSERVE or action is ActionName.ESCALATE:
         return
     if action not in policy.spec.actions:
         raise Refusal("ActionNotAllowed", f"RemediationPolicy {policy.metadata.name} does not allow {action}")
 
 
-def _reverted(situation: Situation, policy: RemediationPolicy | None) -> bool:
-    """Whether a patch would be taken back behind our back, so that it is only proposed."""
+def _would_be_reverted(situation: Situation, policy: RemediationPolicy | None) -> bool:
+    """Return True if a controller would revert a patch and the policy does not allow patching anyway."""
     patch = policy is not None and policy.spec.git_ops is GitOps.PATCH
     return not patch and find_declared_owner(situation.target, situation.related)[1].reverts
 
 
-def _proposal(steps: Sequence[Step], situations: Situations) -> str:
-    """Why the plan is for people only, or the empty string."""
+def _explain_proposal_only(steps: Sequence[Step], situations: Situations) -> str:
+    """Return why the plan must be applied manually, or an empty string."""
     for step in steps:
         if step.action is ActionName.GITOPS_PROPOSAL:
-            situation = _situation(situations, step.target)
+            situation = _require_situation(situations, step.target)
             managed, owner = find_declared_owner(situation.target, situation.related)
-            return f"{target_of(managed)} is kept by {owner}, which would revert a patch: make the change there"
+            return f"{target_of(managed)} is managed by {owner}, which would revert a patch: make the change there"
     return ""
 
 
-def _summary(steps: Sequence[Step]) -> str:
-    """Nothing where people are only asked: the one step says it."""
-    only_asks = all(step.action is ActionName.ESCALATE for step in steps)
-    return "" if only_asks else "; ".join(step.summary for step in steps)
+def _summarize(steps: Sequence[Step]) -> str:
+    """Join the step summaries. An escalation-only plan has no summary, since its step holds the text."""
+    only_escalates = all(step.action is ActionName.ESCALATE for step in steps)
+    return "" if only_escalates else "; ".join(step.summary for step in steps)
 
 
 def incident_ref(incident: Incident) -> TargetRef:
-    """The Incident as an object: what an escalation without any other object is about."""
+    """Return a reference to the Incident itself, for an escalation that has no other object."""
     meta = incident.metadata
     return TargetRef(
         api_version=API_VERSION, kind="Incident", namespace=meta.namespace, name=meta.name, uid=meta.uid or None

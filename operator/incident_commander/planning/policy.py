@@ -1,4 +1,4 @@
-"""Which policy rules a target: all that match, merged to the strictest of each. Adding one never allows more."""
+"""The effective policy of a target: all matching policies, merged to the strictest value of each field."""
 
 from __future__ import annotations
 
@@ -33,8 +33,8 @@ from incident_commander.planning.parsed_once import parsed_once
 from incident_commander.ports import Object
 
 _STRICTEST_FIRST = (Mode.OBSERVE, Mode.APPROVE, Mode.AUTO)
-_JOINED = "+"
-"""Between the names of policies that rule together; no name of an object can hold it."""
+_NAME_SEPARATOR = "+"
+"""Separates the names of merged policies. It cannot occur in an object name."""
 
 
 def select_policy(
@@ -45,7 +45,7 @@ def select_policy(
     severity: Severity,
     target_kind: str,
 ) -> RemediationPolicy | None:
-    """The effective policy for a target, or None when none matches (which means Observe).
+    """Return the effective policy for a target, or None when none matches (which means Observe).
 
     ``namespace`` is "" for a cluster-level target, which only a policy without ``namespaces`` or with the
     literal "" matches. When several match, the strictest value of each field holds; the name lists them all.
@@ -59,15 +59,17 @@ def select_policy(
         return None
     if len(matching) == 1:
         return matching[0]
-    name = _JOINED.join(policy.metadata.name for policy in matching)
-    spec = reduce(_strictest, (policy.spec for policy in matching))
-    # Not through validation: together there may be more freeze windows than one resource may hold.
-    spec = spec.model_copy(update={"match": _match(matching, namespace), "freeze_windows": _windows(matching)})
+    name = _NAME_SEPARATOR.join(policy.metadata.name for policy in matching)
+    spec = reduce(_merge_specs, (policy.spec for policy in matching))
+    # Skip validation: the merged policy may exceed the schema's limit on freeze windows.
+    spec = spec.model_copy(
+        update={"match": _select_match(matching, namespace), "freeze_windows": _merge_freeze_windows(matching)}
+    )
     return RemediationPolicy(metadata=ObjectMeta(name=name)).model_copy(update={"spec": spec})
 
 
 def mode_of(policy: RemediationPolicy | None) -> Mode:
-    """What the policy that rules a target allows; without one it is observed."""
+    """Return the policy's mode, or Observe if there is no policy."""
     return policy.spec.mode if policy is not None else Mode.OBSERVE
 
 
@@ -77,46 +79,46 @@ def needs_approval(mode: str, plan: Plan | None) -> bool:
 
 
 def names_of(effective: str) -> list[str]:
-    """The policies behind the name of an effective one, which ``status.policy`` has."""
-    return effective.split(_JOINED) if effective else []
+    """Split the name of an effective policy, as in ``status.policy``, into the names of its sources."""
+    return effective.split(_NAME_SEPARATOR) if effective else []
 
 
 def strictest_consensus(policies: Sequence[RemediationPolicy]) -> ConsensusPolicy:
-    """What several policies demand of a quorum together."""
-    return reduce(_consensus, (policy.spec.consensus for policy in policies))
+    """Merge the consensus settings of several policies to the strictest values."""
+    return reduce(_merge_consensus, (policy.spec.consensus for policy in policies))
 
 
 @parsed_once
 def understood(stored: Mapping[str, object]) -> RemediationPolicy:
-    """A policy as it is stored. One that cannot be read (a newer version wrote it) forbids everything it may be about.
+    """Parse a stored policy.
 
-    That is what its ``match`` says, as far as that can be read.
+    An invalid policy, such as one from a newer version, becomes an Observe policy with the valid parts of its match.
     """
     try:
         return RemediationPolicy.model_validate(stored)
     except ValidationError:
         match = fields.mapping(stored, "spec", "match")
         return RemediationPolicy(
-            metadata=ObjectMeta(name=fields.name(stored)), spec=RemediationPolicySpec(match=_readable(match))
+            metadata=ObjectMeta(name=fields.name(stored)), spec=RemediationPolicySpec(match=_parse_valid_fields(match))
         )
 
 
-def _readable(match: Object) -> PolicyMatch:
-    """Only the parts that are understood: what is left out matches everything."""
-    found = PolicyMatch()
+def _parse_valid_fields(match: Object) -> PolicyMatch:
+    """Parse the valid fields of a match. An omitted field matches everything."""
+    parsed = PolicyMatch()
     for name in match:
         try:
             part = PolicyMatch.model_validate({name: match[name]})
         except ValidationError:
             continue
-        found = found.model_copy(update={field: getattr(part, field) for field in part.model_fields_set})
-    return found
+        parsed = parsed.model_copy(update={field: getattr(part, field) for field in part.model_fields_set})
+    return parsed
 
 
 def matches(
     match: PolicyMatch, namespace: str, labels: Mapping[str, str], severity: Severity, target_kind: str
 ) -> bool:
-    """Whether a policy is about such a target."""
+    """Return True if the match selects a target with these properties."""
     return (
         (not match.namespaces or any(fnmatchcase(namespace, pattern) for pattern in match.namespaces))
         and all(labels.get(key) == value for key, value in match.selector.match_labels.items())
@@ -126,7 +128,7 @@ def matches(
 
 
 def bounds_of(policy: RemediationPolicy | None) -> Bounds:
-    """The limits that actions keep to; without a policy the defaults, for a recommendation."""
+    """Return the policy's limits for actions. Without a policy, recommendations use the defaults."""
     limits = policy.spec.limits if policy is not None else Limits()
     return Bounds(
         max_replicas=limits.max_replicas,
@@ -139,81 +141,81 @@ def bounds_of(policy: RemediationPolicy | None) -> Bounds:
     )
 
 
-def _strictest(one: RemediationPolicySpec, other: RemediationPolicySpec) -> RemediationPolicySpec:
+def _merge_specs(left: RemediationPolicySpec, right: RemediationPolicySpec) -> RemediationPolicySpec:
     return RemediationPolicySpec(
-        mode=min(one.mode, other.mode, key=_STRICTEST_FIRST.index),
-        actions=[name for name in ActionName if name in one.actions and name in other.actions],
-        min_confidence=max(one.min_confidence, other.min_confidence),
-        limits=_limits(one.limits, other.limits),
-        verification=_verification(one.verification, other.verification),
+        mode=min(left.mode, right.mode, key=_STRICTEST_FIRST.index),
+        actions=[name for name in ActionName if name in left.actions and name in right.actions],
+        min_confidence=max(left.min_confidence, right.min_confidence),
+        limits=_merge_limits(left.limits, right.limits),
+        verification=_merge_verification(left.verification, right.verification),
         approval=ApprovalPolicy(
-            expires_after_seconds=min(one.approval.expires_after_seconds, other.approval.expires_after_seconds)
+            expires_after_seconds=min(left.approval.expires_after_seconds, right.approval.expires_after_seconds)
         ),
-        consensus=_consensus(one.consensus, other.consensus),
+        consensus=_merge_consensus(left.consensus, right.consensus),
         network_policies=NetworkPolicies.UNKNOWN
-        if NetworkPolicies.UNKNOWN in (one.network_policies, other.network_policies)
+        if NetworkPolicies.UNKNOWN in (left.network_policies, right.network_policies)
         else NetworkPolicies.ENFORCED,
-        git_ops=GitOps.PROPOSE if GitOps.PROPOSE in (one.git_ops, other.git_ops) else GitOps.PATCH,
-        user_edits=one.user_edits if one.user_edits is other.user_edits else UserEdits.REQUIRE_APPROVAL,
+        git_ops=GitOps.PROPOSE if GitOps.PROPOSE in (left.git_ops, right.git_ops) else GitOps.PATCH,
+        user_edits=left.user_edits if left.user_edits is right.user_edits else UserEdits.REQUIRE_APPROVAL,
     )
 
 
-def _match(policies: Sequence[RemediationPolicy], namespace: str) -> PolicyMatch:
-    """Of one that does not name the namespace literally, if any: all must, for a system namespace to be opened."""
+def _select_match(policies: Sequence[RemediationPolicy], namespace: str) -> PolicyMatch:
+    """Prefer a match that does not list the namespace: a system namespace must be listed by every policy."""
     return min((p.spec.match for p in policies), key=lambda match: namespace in match.namespaces)
 
 
-def _windows(policies: Sequence[RemediationPolicy]) -> list[FreezeWindow]:
-    found: list[FreezeWindow] = []
+def _merge_freeze_windows(policies: Sequence[RemediationPolicy]) -> list[FreezeWindow]:
+    windows: list[FreezeWindow] = []
     for policy in policies:
-        found += [window for window in policy.spec.freeze_windows if window not in found]
-    return found
+        windows += [window for window in policy.spec.freeze_windows if window not in windows]
+    return windows
 
 
-def _limits(one: Limits, other: Limits) -> Limits:
+def _merge_limits(left: Limits, right: Limits) -> Limits:
     return Limits(
-        max_attempts=min(one.max_attempts, other.max_attempts),
-        cooldown_seconds=max(one.cooldown_seconds, other.cooldown_seconds),
-        max_concurrent=min(one.max_concurrent, other.max_concurrent),
-        max_per_hour=min(one.max_per_hour, other.max_per_hour),
-        min_healthy_percent=max(one.min_healthy_percent, other.min_healthy_percent),
-        max_replicas=min(one.max_replicas, other.max_replicas),
-        max_memory=min(one.max_memory, other.max_memory, key=_amount),
-        max_cpu=min(one.max_cpu, other.max_cpu, key=_amount),
+        max_attempts=min(left.max_attempts, right.max_attempts),
+        cooldown_seconds=max(left.cooldown_seconds, right.cooldown_seconds),
+        max_concurrent=min(left.max_concurrent, right.max_concurrent),
+        max_per_hour=min(left.max_per_hour, right.max_per_hour),
+        min_healthy_percent=max(left.min_healthy_percent, right.min_healthy_percent),
+        max_replicas=min(left.max_replicas, right.max_replicas),
+        max_memory=min(left.max_memory, right.max_memory, key=_parse_limit),
+        max_cpu=min(left.max_cpu, right.max_cpu, key=_parse_limit),
         max_volume=None
-        if one.max_volume is None or other.max_volume is None
-        else min(one.max_volume, other.max_volume, key=_amount),
-        delete_empty_dir_data=one.delete_empty_dir_data and other.delete_empty_dir_data,
+        if left.max_volume is None or right.max_volume is None
+        else min(left.max_volume, right.max_volume, key=_parse_limit),
+        delete_empty_dir_data=left.delete_empty_dir_data and right.delete_empty_dir_data,
     )
 
 
-def _amount(text: str) -> Decimal:
-    """What cannot be read counts as the smallest: it stays, and the action that meets it says so."""
+def _parse_limit(text: str) -> Decimal:
+    """Parse a quantity. An invalid one sorts lowest, so it survives the merge and the action reports it."""
     try:
         return parse_quantity(text)
     except ValueError:
         return Decimal("-Infinity")
 
 
-def _verification(one: VerificationPolicy, other: VerificationPolicy) -> VerificationPolicy:
-    """The longest window; every query, as far as one plan can hold them."""
+def _merge_verification(left: VerificationPolicy, right: VerificationPolicy) -> VerificationPolicy:
+    """Merge to the longest durations and the union of queries, up to a plan's limit."""
     return VerificationPolicy(
-        window_seconds=_longest(one.window_seconds, other.window_seconds),
-        settle_seconds=_longest(one.settle_seconds, other.settle_seconds),
-        poll_seconds=_longest(one.poll_seconds, other.poll_seconds),
-        promql=[*one.promql, *(check for check in other.promql if check not in one.promql)][:8],
+        window_seconds=_max_optional(left.window_seconds, right.window_seconds),
+        settle_seconds=_max_optional(left.settle_seconds, right.settle_seconds),
+        poll_seconds=_max_optional(left.poll_seconds, right.poll_seconds),
+        promql=[*left.promql, *(check for check in right.promql if check not in left.promql)][:8],
     )
 
 
-def _consensus(one: ConsensusPolicy, other: ConsensusPolicy) -> ConsensusPolicy:
+def _merge_consensus(left: ConsensusPolicy, right: ConsensusPolicy) -> ConsensusPolicy:
     return ConsensusPolicy(
-        min_quorum=_longest(one.min_quorum, other.min_quorum),
-        required_roles=[*one.required_roles, *(r for r in other.required_roles if r not in one.required_roles)],
-        round_seconds=min(one.round_seconds, other.round_seconds),
-        max_rounds=min(one.max_rounds, other.max_rounds),
+        min_quorum=_max_optional(left.min_quorum, right.min_quorum),
+        required_roles=[*left.required_roles, *(r for r in right.required_roles if r not in left.required_roles)],
+        round_seconds=min(left.round_seconds, right.round_seconds),
+        max_rounds=min(left.max_rounds, right.max_rounds),
     )
 
 
-def _longest(one: int | None, other: int | None) -> int | None:
-    known = [value for value in (one, other) if value is not None]
-    return max(known, default=None)
+def _max_optional(left: int | None, right: int | None) -> int | None:
+    values = [value for value in (left, right) if value is not None]
+    return max(values, default=None)

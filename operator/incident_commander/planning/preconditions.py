@@ -1,4 +1,4 @@
-"""Facts that must hold before a runbook is a candidate. What is not known does not hold."""
+"""Runbook preconditions. A precondition that cannot be evaluated fails."""
 
 from __future__ import annotations
 
@@ -22,57 +22,64 @@ _Check = Callable[[Hypothesis, Situation], object]
 
 
 def require(precondition: Precondition, hypothesis: Hypothesis, situation: Situation) -> None:
-    """Raises ``Refusal`` with the precondition's name negated as reason when it does not hold."""
+    """Raise ``Refusal``, with a reason specific to the precondition, if it does not hold."""
     _CHECKS[precondition](hypothesis, situation)
 
 
-def _previous_healthy(hypothesis: Hypothesis, situation: Situation) -> None:
-    """By the diagnosis, which has metrics too; else by what the objects show now."""
+def _require_previous_healthy(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require evidence that the previous revision was healthy, from the diagnosis or from the live objects."""
     _, previous = pick(situation)
-    said, target = hypothesis.facts.get("previousHealthy", "unknown"), situation.target
-    known = revisions(target, situation.related)
-    shown = served(previous, target, known, pods_of(target, situation.related))
-    if said == "false" or shown is False:
-        raise Refusal(
-            "PreviousRevisionUnhealthy", f"revision {previous.number} of {reference(target)} did not run well"
-        )
-    if said != "true" and not shown:
+    diagnosed, target = hypothesis.facts.get("previousHealthy", "unknown"), situation.target
+    history = revisions(target, situation.related)
+    observed = served(previous, target, history, pods_of(target, situation.related))
+    if diagnosed == "false" or observed is False:
+        raise Refusal("PreviousRevisionUnhealthy", f"revision {previous.number} of {reference(target)} was unhealthy")
+    if diagnosed != "true" and not observed:
         raise Refusal(
             "PreviousRevisionHealthUnknown",
-            f"nothing shows that revision {previous.number} of {reference(target)} ran well before",
+            f"there is no evidence that revision {previous.number} of {reference(target)} was healthy",
         )
 
 
-def _earlier_served(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_earlier_served(hypothesis: Hypothesis, situation: Situation) -> None:
     if "servedRevision" not in hypothesis.facts:
         raise Refusal(
             "NoRevisionServed",
-            f"nothing shows that any earlier revision of {reference(situation.target)} has served; whether pods of one"
-            " were ready is asked of kube-state-metrics (kube_pod_status_ready)",
+            f"there is no evidence that an earlier revision of {reference(situation.target)} was healthy; this check "
+            "uses kube_pod_status_ready from kube-state-metrics",
         )
 
 
-def _recent_rollout(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_recent_rollout(hypothesis: Hypothesis, situation: Situation) -> None:
     if hypothesis.facts.get("recentRollout") != "true":
-        said = hypothesis.facts.get("recentRollout", "not known")
-        raise Refusal("NoRecentRollout", f"recent rollout of {reference(situation.target)}: {said}")
+        value = hypothesis.facts.get("recentRollout", "unknown")
+        raise Refusal(
+            "NoRecentRollout", f"no recent rollout of {reference(situation.target)} was found (recentRollout: {value})"
+        )
 
 
-def _others_healthy(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_others_healthy(hypothesis: Hypothesis, situation: Situation) -> None:
     if hypothesis.facts.get("otherReplicasHealthy") != "true":
-        said = hypothesis.facts.get("otherReplicasHealthy", "not known")
-        raise Refusal("OtherReplicasUnhealthy", f"other ready pods of {reference(situation.target)}: {said}")
+        value = hypothesis.facts.get("otherReplicasHealthy", "unknown")
+        raise Refusal(
+            "OtherReplicasUnhealthy",
+            f"no other ready pods of {reference(situation.target)} were found (otherReplicasHealthy: {value})",
+        )
 
 
-def _owned(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_controller(hypothesis: Hypothesis, situation: Situation) -> None:
     if fields.text(situation.target, "kind") == "Pod" and controller(situation.target) is None:
-        raise Refusal("NotOwned", f"{reference(situation.target)} has no controller that would bring it back")
+        raise Refusal("NotOwned", f"{reference(situation.target)} has no controller to recreate it")
 
 
-def _read_at_start(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_config_read_at_start(hypothesis: Hypothesis, situation: Situation) -> None:
     if hypothesis.facts.get("configReadAtStart") != "true":
-        said = hypothesis.facts.get("configReadAtStart", "not known")
-        raise Refusal("ConfigNoticed", f"pods of {reference(situation.target)} read it only when they start: {said}")
+        value = hypothesis.facts.get("configReadAtStart", "unknown")
+        raise Refusal(
+            "ConfigNoticed",
+            f"pods of {reference(situation.target)} may reload configuration without a restart (configReadAtStart: "
+            f"{value})",
+        )
 
 
 def _require_same_release(hypothesis: Hypothesis, situation: Situation) -> None:
@@ -80,74 +87,79 @@ def _require_same_release(hypothesis: Hypothesis, situation: Situation) -> None:
         raise Refusal("ConfigUnchanged", f"no Helm upgrade changed a ConfigMap of {reference(situation.target)}")
 
 
-def _changed_since_start(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_config_changed(hypothesis: Hypothesis, situation: Situation) -> None:
     if "changedSinceStart" not in hypothesis.facts:
         raise Refusal(
             "ConfigUnchanged",
-            f"pods of {reference(situation.target)} run with the present version of all that they read",
+            f"pods of {reference(situation.target)} already use the current configuration",
         )
 
 
-def _files_of_pod(hypothesis: Hypothesis, situation: Situation) -> None:
-    """Who reads no logs knows only that there is a place for such files."""
+def _require_pod_local_files(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require an emptyDir that could hold the damaged files. Agents without log access can check no more."""
     volumes = fields.items(situation.target, "spec", "template", "spec", "volumes")
     if hypothesis.facts.get("damagedFiles") == "none" or not any("emptyDir" in volume for volume in volumes):
-        raise _files_stay(situation)
+        raise _build_files_refusal(situation)
 
 
-def _only_scratch(hypothesis: Hypothesis, situation: Situation) -> None:
-    """Who reads no logs sees a container that keeps exiting, and knows of no other limit."""
-    if kept := local_data(situation.target):
-        raise Refusal("FilesMayBeData", f"a pod of {reference(situation.target)} would lose what it has in {kept}")
+def _require_only_scratch_files(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require that replacing the pod loses only scratch files. Agents without log access see only a crash loop."""
+    if data_path := local_data(situation.target):
+        raise Refusal("FilesMayBeData", f"a pod of {reference(situation.target)} would lose its data in {data_path}")
     if hypothesis.cause is not Cause.CRASH_LOOP and "damagedFiles" not in hypothesis.facts:
-        raise _files_stay(situation)
+        raise _build_files_refusal(situation)
 
 
-def _files_stay(situation: Situation) -> Refusal:
-    return Refusal("FilesStay", f"no files that a new pod of {reference(situation.target)} has afresh are to blame")
+def _build_files_refusal(situation: Situation) -> Refusal:
+    return Refusal(
+        "FilesStay",
+        f"the failure is not caused by files that replacing a pod of {reference(situation.target)} would reset",
+    )
 
 
-def _missed(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_affected_callers(hypothesis: Hypothesis, situation: Situation) -> None:
     if "plannedWork" in hypothesis.facts:
-        raise Refusal("PlannedWork", f"somebody may be at work: {hypothesis.facts['plannedWork']}")
+        raise Refusal("PlannedWork", f"maintenance may be in progress: {hypothesis.facts['plannedWork']}")
     if "missedBy" not in hypothesis.facts:
-        raise Refusal("NotMissed", f"nobody who calls {reference(situation.target)} is seen to suffer")
+        raise Refusal("NotMissed", f"no caller of {reference(situation.target)} appears to be affected")
 
 
-def _limit_of_process(hypothesis: Hypothesis, situation: Situation) -> None:
-    """One that waits for its next start has had new ones."""
+def _require_process_limit(hypothesis: Hypothesis, situation: Situation) -> None:
+    """Require a per-process limit that a restart resets. A container in backoff has already been restarted."""
     running = (container for pod in pods_of(situation.target, situation.related) for container in containers(pod))
-    if hypothesis.facts.get("resource") not in ("openFiles", "threads") or any(one.waiting for one in running):
-        raise Refusal("LimitStays", f"a new process of {reference(situation.target)} would meet the same limit")
+    if hypothesis.facts.get("resource") not in ("openFiles", "threads") or any(status.waiting for status in running):
+        raise Refusal("LimitStays", f"a new process of {reference(situation.target)} would hit the same limit")
 
 
-def _pod_of_old_revision(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_old_revision_pod(hypothesis: Hypothesis, situation: Situation) -> None:
     if hypothesis.facts.get("reason") != Precondition.POD_OF_OLD_REVISION:
-        raise Refusal("NoPodOfOldRevision", f"{reference(situation.target)} waits for no pod of a former revision")
+        raise Refusal("NoPodOfOldRevision", f"{reference(situation.target)} is not blocked by a pod of an old revision")
 
 
-def _own_pool(hypothesis: Hypothesis, situation: Situation) -> None:
+def _require_own_pool_exhausted(hypothesis: Hypothesis, situation: Situation) -> None:
     if "true" not in (hypothesis.facts.get("ownPool"), hypothesis.facts.get("leaks")):
         raise Refusal(
-            "NotOneCaller", f"it is not the pool of {reference(situation.target)} alone that is empty: others wait, too"
+            "NotOneCaller",
+            f"the exhaustion is not limited to the connection pool of {reference(situation.target)}; other clients "
+            "are also waiting",
         )
 
 
 _CHECKS: Mapping[Precondition, _Check] = {
     Precondition.PREVIOUS_REVISION_EXISTS: lambda _, situation: pick(situation),
-    Precondition.PREVIOUS_REVISION_WAS_HEALTHY: _previous_healthy,
-    Precondition.EARLIER_REVISION_SERVED: _earlier_served,
-    Precondition.RECENT_ROLLOUT: _recent_rollout,
-    Precondition.OTHER_REPLICAS_HEALTHY: _others_healthy,
-    Precondition.OWNED_BY_CONTROLLER: _owned,
-    Precondition.OWN_POOL_EMPTY: _own_pool,
-    Precondition.CONFIG_READ_AT_START: _read_at_start,
-    Precondition.CONFIG_CHANGED_SINCE_START: _changed_since_start,
+    Precondition.PREVIOUS_REVISION_WAS_HEALTHY: _require_previous_healthy,
+    Precondition.EARLIER_REVISION_SERVED: _require_earlier_served,
+    Precondition.RECENT_ROLLOUT: _require_recent_rollout,
+    Precondition.OTHER_REPLICAS_HEALTHY: _require_others_healthy,
+    Precondition.OWNED_BY_CONTROLLER: _require_controller,
+    Precondition.OWN_POOL_EMPTY: _require_own_pool_exhausted,
+    Precondition.CONFIG_READ_AT_START: _require_config_read_at_start,
+    Precondition.CONFIG_CHANGED_SINCE_START: _require_config_changed,
     Precondition.CONFIG_IN_SAME_RELEASE: _require_same_release,
-    Precondition.FILES_GO_WITH_POD: _files_of_pod,
-    Precondition.ONLY_SCRATCH_FILES: _only_scratch,
-    Precondition.POD_OF_OLD_REVISION: _pod_of_old_revision,
-    Precondition.MISSED_BY_CALLERS: _missed,
-    Precondition.LIMIT_OF_PROCESS: _limit_of_process,
+    Precondition.FILES_GO_WITH_POD: _require_pod_local_files,
+    Precondition.ONLY_SCRATCH_FILES: _require_only_scratch_files,
+    Precondition.POD_OF_OLD_REVISION: _require_old_revision_pod,
+    Precondition.MISSED_BY_CALLERS: _require_affected_callers,
+    Precondition.LIMIT_OF_PROCESS: _require_process_limit,
     Precondition.RERUN_ALLOWED: lambda _, situation: require_rerunnable(situation.target),
 }

@@ -1,6 +1,6 @@
-"""PromQL that can certainly not be parsed, told without a Prometheus: brackets, strings and operators that lack an end.
+"""Offline PromQL syntax checks: unbalanced brackets, unterminated strings and trailing operators.
 
-Whatever is not refused here may still be refused by Prometheus, whose grammar grows; then a check is Inconclusive.
+This is not a full parser. If Prometheus rejects a query that passes here, its check is Inconclusive.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ _OPERATORS = ("+", "-", "*", "/", "%", "^", "=", "<", ">", "~", "!", ",", " and"
 
 
 def unparsable(query: str) -> str:
-    """Why the query cannot be parsed, with the column (1 is the first); empty when nothing is found."""
+    """Return the query's syntax error with its 1-based column, or an empty string."""
     open_: list[tuple[str, int]] = []
     text = ""
     for part in _PART.finditer(query):
@@ -27,27 +27,27 @@ def unparsable(query: str) -> str:
             text += "s" if part["string"] else ""
             continue
         if character in _QUOTES:
-            return f"the string that begins at column {column} has no end"
+            return f"unterminated string at column {column}"
         if character in _CLOSES.values():
             open_.append((character, column))
         elif character in _CLOSES and (not open_ or open_.pop()[0] != _CLOSES[character]):
-            return f"{character!r} at column {column} closes nothing"
+            return f"{character!r} at column {column} has no matching opening bracket"
         text += character
     if open_:
         return f"{open_[-1][0]!r} at column {open_[-1][1]} is never closed"
     if not text.strip():
         return "there is no expression"
     last = next((operator for operator in _OPERATORS if text.rstrip().endswith(operator)), "")
-    return f"nothing follows {last.strip()!r} at its end" if last else ""
+    return f"the query ends with the operator {last.strip()!r}" if last else ""
 
 
 def unparsable_checks(checks: Sequence[PromQLCheck], where: str) -> list[str]:
-    """A sentence for each check whose query cannot be parsed; ``where`` is the path of the list."""
-    found = ((index, check, unparsable(check.query)) for index, check in enumerate(checks))
-    return [f"{where}[{index}].query of {check.name!r}: {problem}" for index, check, problem in found if problem]
+    """Return an error for each check with an invalid query. ``where`` is the list's field path."""
+    results = ((index, check, unparsable(check.query)) for index, check in enumerate(checks))
+    return [f"{where}[{index}].query of {check.name!r}: {problem}" for index, check, problem in results if problem]
 
 
 def unmeasurable(runbook: Runbook) -> list[str]:
-    """The same for the verification of a runbook."""
+    """Return the syntax errors in a Runbook's verification queries."""
     where = f"Runbook {runbook.metadata.name}: spec.verification.promql"
     return unparsable_checks(runbook.spec.verification.promql, where)

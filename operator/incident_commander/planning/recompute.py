@@ -1,4 +1,4 @@
-"""Recompute a step from the current objects: whoever signs or carries out a plan does it for itself."""
+"""Recomputation of a step from live objects, done independently by each voter and by the executor."""
 
 from __future__ import annotations
 
@@ -17,23 +17,20 @@ _RISKS = (Risk.LOW, Risk.MEDIUM, Risk.HIGH)
 
 
 def confirm_step(plan: Plan, step: Step, situation: Situation, bounds: Bounds) -> Step:
-    """The step as the catalogue yields it now; it must equal the one in the plan.
+    """Recompute a step from the catalogue and return it if it equals the planned step.
 
-    Raises ``Refusal``: ``TargetReplaced`` (another UID), ``PlanStale`` (the objects changed since it was
-    planned), ``OutsideCatalogue`` (they did not change, and yet the catalogue yields another write), or what
-    the action itself refuses (``NothingToChange``, ...).
+    Raises ``Refusal``: ``TargetReplaced`` (different UID), ``PlanStale`` (the objects changed), ``OutsideCatalogue``
+    (unchanged objects yield a different write), or the action's own refusal (``NothingToChange``, ...).
     """
     uid = situation.target.get("metadata", {}).get("uid")
     if step.target.uid and uid != step.target.uid:
-        raise Refusal(
-            Reason.TARGET_REPLACED, f"{step.target} is another object now (UID {uid}, planned {step.target.uid})"
-        )
+        raise Refusal(Reason.TARGET_REPLACED, f"{step.target} was recreated (UID {uid}, planned {step.target.uid})")
     action = CATALOGUE.get(step.action)
     if action is None:
         raise Refusal(Reason.OUTSIDE_CATALOGUE, f"action {step.action} is not in the catalogue")
     node = drained_node(plan, step)
     if node is not None and fields.text(situation.target, "spec", "nodeName") != node:
-        raise Refusal(Reason.OUTSIDE_CATALOGUE, f"{step.target} does not run on node {node}, which is drained")
+        raise Refusal(Reason.OUTSIDE_CATALOGUE, f"{step.target} does not run on node {node}, which is being drained")
     current = action.plan(situation, step.parameters, bounds=bounds, issued_at=plan.issued_at, step_name=step.name)
     step = withhold_values(step)  # Plans from earlier releases hold literal values.
     if essence(current) == essence(step):
@@ -42,38 +39,35 @@ def confirm_step(plan: Plan, step: Step, situation: Situation, bounds: Bounds) -
                 Reason.PLAN_STALE, f"{step.target} changed since it was planned: the risk is {current.risk} now"
             )
         return current
-    changed = _change(current, step)
+    changed = _describe_change(current, step)
     if changed is not None:
         raise Refusal(Reason.PLAN_STALE, f"{step.target} changed since it was planned: {changed}")
-    raise Refusal(
-        Reason.OUTSIDE_CATALOGUE, f"{step.action} on {step.target} does not yield the write that the plan holds"
-    )
+    raise Refusal(Reason.OUTSIDE_CATALOGUE, f"{step.action} on {step.target} does not produce the planned write")
 
 
 def essence(step: Step) -> Step:
-    """What binds of a step: the object by its UID, what is written, and what stood there.
+    """Reduce a step to the parts that must match: the target's UID, the write and the pre-image.
 
-    Not its wording, nor what changes while others do their work beside it: an autoscaler raises the generation with
-    every replica, and fewer replicas are a larger risk.
+    The summary, generation and risk are dropped. An autoscaler changes the last two whenever it scales.
     """
     target = step.target.model_copy(update={"generation": None})
     return step.model_copy(update={"summary": "", "risk": Risk.LOW, "target": target})
 
 
 def changed_since(step: Step, current: Object) -> str:
-    """Which of the fields that a step changes or depends on holds another value now; empty for none."""
+    """Describe the first field in the step's pre-image that has changed, or return an empty string."""
     for field in step.pre_image:
         if not stands(current, field):
-            return f"{step.target} changed since it was planned: {field.path} has another value"
+            return f"{step.target} changed since it was planned: {field.path} has a different value"
     return ""
 
 
-def _change(current: Step, planned: Step) -> str | None:
+def _describe_change(current: Step, planned: Step) -> str | None:
     before = {field.path: field.value for field in planned.pre_image}
     for field in current.pre_image:
         if field.path in before and before[field.path] != field.value:
             if has_withheld_values(planned) or has_withheld_values(current):
-                return f"{field.path} has another value"
+                return f"{field.path} has a different value"
             return f"{field.path}: {before[field.path]} → {field.value}"
     if current.target.generation != planned.target.generation:
         return f"generation {planned.target.generation} → {current.target.generation}"

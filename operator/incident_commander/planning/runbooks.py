@@ -1,4 +1,4 @@
-"""Runbooks from files and from the API server: read, checked, with errors that say what to mend."""
+"""Loading and validation of Runbooks from files and from the API server."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _KEYS = ("apiVersion", "kind", "metadata", "spec")
 
 
 def builtin_runbooks() -> list[Runbook]:
-    """The runbooks that ship with the project, by name; a process reads them once.
+    """Return the built-in Runbooks, sorted by name and loaded once per process.
 
     From the wheel's ``incident_commander/data/runbooks``, or from ``runbooks/`` of a checkout.
     Raises ``ConfigurationError`` when neither is there, ``InvalidPayload`` for a damaged file.
@@ -30,7 +30,7 @@ def builtin_runbooks() -> list[Runbook]:
 
 
 def packaged_runbook(name: str) -> Runbook | None:
-    """One of ``builtin_runbooks``."""
+    """Return the built-in Runbook with this name, or None."""
     return _packaged().get(name)
 
 
@@ -45,24 +45,24 @@ def _packaged() -> Mapping[str, Runbook]:
 
 
 def load_folder(folder: Traversable) -> list[Runbook]:
-    """Every ``*.yaml`` of a folder, sorted by name of the runbook.
+    """Load the Runbooks from every YAML file in a folder, sorted by name.
 
-    Raises ``InvalidPayload`` (file and path of the field) for what is not a runbook, or for a name used twice.
+    Raises ``InvalidPayload``, with the file and field path, for an invalid Runbook or a duplicate name.
     """
-    found: dict[str, Runbook] = {}
+    by_name: dict[str, Runbook] = {}
     for file in sorted(folder.iterdir(), key=lambda f: f.name):
         if not file.name.endswith((".yaml", ".yml")):
             continue
         for runbook in load_text(file.read_text(encoding="utf-8"), file.name):
             name = runbook.metadata.name
-            if name in found:
+            if name in by_name:
                 raise InvalidPayload(f"{file.name}: metadata.name", f"there are two runbooks called {name!r}")
-            found[name] = runbook
-    return [found[name] for name in sorted(found)]
+            by_name[name] = runbook
+    return [by_name[name] for name in sorted(by_name)]
 
 
 def load_text(text: str, source: str) -> list[Runbook]:
-    """The runbooks of one YAML file (several documents are allowed). Raises ``InvalidPayload``."""
+    """Parse the Runbooks in a YAML text with one or more documents. Raises ``InvalidPayload``."""
     try:
         documents = [d for d in yaml.load_all(text, Loader=yaml.CSafeLoader) if d is not None]
     except yaml.YAMLError as error:
@@ -73,52 +73,54 @@ def load_text(text: str, source: str) -> list[Runbook]:
 
 
 def parse_runbook(document: object, source: str) -> Runbook:
-    """One runbook, strictly: a field that is not known is a mistake, not a remark. Raises ``InvalidPayload``."""
+    """Parse one Runbook, rejecting unknown fields. Raises ``InvalidPayload``."""
     if not isinstance(document, dict):
-        raise InvalidPayload(source, f"a Runbook is a YAML mapping, this is a {type(document).__name__}")
+        raise InvalidPayload(source, f"a Runbook must be a YAML mapping, not a {type(document).__name__}")
     unknown = [key for key in document if key not in (*_KEYS, "status")]
     if unknown:
-        raise InvalidPayload(f"{source}: {unknown[0]}", f"is not a field of a Runbook; it has {', '.join(_KEYS)}")
+        raise InvalidPayload(
+            f"{source}: {unknown[0]}", f"is not a field of a Runbook; valid fields: {', '.join(_KEYS)}"
+        )
     try:
         runbook = Runbook.model_validate(document)
     except ValidationError as error:
         first = error.errors()[0]
-        raise InvalidPayload(f"{source}: {_path(first['loc'])}", str(first["msg"])) from error
+        raise InvalidPayload(f"{source}: {_format_path(first['loc'])}", str(first["msg"])) from error
     if not runbook.metadata.name:
         raise InvalidPayload(f"{source}: metadata.name", "a Runbook needs a name")
-    _refuse_unknown(document["spec"], runbook.to_json()["spec"], f"{source}: spec")
+    _reject_unknown_fields(document["spec"], runbook.to_json()["spec"], f"{source}: spec")
     _check_steps(runbook, source)
     return runbook
 
 
 def runbooks_of(objects: Sequence[Mapping[str, object]]) -> tuple[list[Runbook], list[str]]:
-    """Those that can be understood of Runbook resources, and a message for each that cannot."""
-    found, problems = [], []
+    """Parse Runbook resources, returning the valid ones and an error for each invalid one."""
+    runbooks, problems = [], []
     for obj in objects:
         meta = obj.get("metadata")
         name = meta.get("name") if isinstance(meta, Mapping) else None
         try:
-            runbook = _stored(obj)
+            runbook = _parse_resource(obj)
         except ValidationError as error:
             first = error.errors()[0]
-            problems.append(f"Runbook {name}: {_path(first['loc'])}: {first['msg']}")
+            problems.append(f"Runbook {name}: {_format_path(first['loc'])}: {first['msg']}")
         except InvalidPayload as error:
             problems.append(str(error))
         else:
-            found.append(runbook)
-    return found, problems
+            runbooks.append(runbook)
+    return runbooks, problems
 
 
 @parsed_once
-def _stored(obj: Mapping[str, object]) -> Runbook:
-    """A Runbook resource. Raises ``ValidationError`` or ``InvalidPayload``."""
+def _parse_resource(obj: Mapping[str, object]) -> Runbook:
+    """Parse a Runbook resource. Raises ``ValidationError`` or ``InvalidPayload``."""
     runbook = Runbook.model_validate(obj)
     _check_steps(runbook, f"Runbook {runbook.metadata.name}")
     return runbook
 
 
 def _check_steps(runbook: Runbook, source: str) -> None:
-    """What the schema cannot say."""
+    """Validate the step constraints that the schema cannot express."""
     written: set[str] = set()
     names: set[str] = set()
     for index, step in enumerate(runbook.spec.steps):
@@ -133,28 +135,28 @@ def _check_steps(runbook: Runbook, source: str) -> None:
                 raise InvalidPayload(f"{where}.parameters.{key}", str(error)) from error
         if step.action is ActionName.ESCALATE:
             if index != len(runbook.spec.steps) - 1:
-                raise InvalidPayload(f"{where}.action", "Escalate hands over to people: it can only be the last step")
+                raise InvalidPayload(f"{where}.action", "Escalate can only be the last step")
             continue
         if step.on in written:
             raise InvalidPayload(
                 f"{where}.actOn",
-                f"an earlier step writes to the same {step.on}; this one would find it changed. Make it a runbook of"
-                " its own with a lower priority",
+                f"an earlier step writes to the same {step.on}, which would make this step stale. Move it to a "
+                "separate Runbook with a lower priority",
             )
         written.add(step.on)
 
 
-def _refuse_unknown(given: object, known: object, path: str) -> None:
-    if isinstance(given, dict) and isinstance(known, dict):
-        for key, value in given.items():
-            if value is not None and key not in known:
-                raise InvalidPayload(f"{path}.{key}", f"is not known here; known: {', '.join(sorted(known))}")
-            _refuse_unknown(value, known.get(key), f"{path}.{key}")
-    elif isinstance(given, list) and isinstance(known, list):
-        for index, (one, other) in enumerate(zip(given, known, strict=False)):
-            _refuse_unknown(one, other, f"{path}[{index}]")
+def _reject_unknown_fields(raw: object, parsed: object, path: str) -> None:
+    if isinstance(raw, dict) and isinstance(parsed, dict):
+        for key, value in raw.items():
+            if value is not None and key not in parsed:
+                raise InvalidPayload(f"{path}.{key}", f"unknown field; valid fields: {', '.join(sorted(parsed))}")
+            _reject_unknown_fields(value, parsed.get(key), f"{path}.{key}")
+    elif isinstance(raw, list) and isinstance(parsed, list):
+        for index, (item, parsed_item) in enumerate(zip(raw, parsed, strict=False)):
+            _reject_unknown_fields(item, parsed_item, f"{path}[{index}]")
 
 
-def _path(location: Sequence[int | str]) -> str:
+def _format_path(location: Sequence[int | str]) -> str:
     text = "".join(f"[{part}]" if isinstance(part, int) else f".{part}" for part in location)
     return text.lstrip(".") or "the document"

@@ -1,6 +1,6 @@
-"""How sure a diagnosis must be before something is done about it: by what a wrong plan costs, and what waiting does.
+"""The minimum confidence for each class of plan, based on the cost of a wrong fix and the cost of waiting.
 
-Pure. Whoever proposes, votes on or derives a plan again asks it of the diagnosis of its own.
+Pure. The proposer and each voter apply the threshold to their own diagnosis.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class Stake:
-    """``least``: percent of confidence."""
+    """A class of plans. ``least`` is its minimum confidence in percent."""
 
     what: str
     if_wrong: str
@@ -30,73 +30,80 @@ class Stake:
 
 
 STATE: Final = Stake(
-    "a change of what keeps data or does work once: StatefulSets, Jobs, and whatever mounts a claim",
-    "data that is lost, or work that is done twice, stays so",
-    "people know more than any measurement",
+    "changing a stateful or run-once workload: StatefulSets, Jobs and anything that mounts a PersistentVolumeClaim",
+    "lost data or duplicated work cannot be undone",
+    "on-call can decide with more context",
     70,
 )
 RELEASE: Final = Stake(
-    "a release that came right before the trouble goes back to the revision that served",
-    "the release comes a little later",
-    "the outage lasts until somebody does the same",
+    "rolling back a release that immediately preceded the failure to a healthy revision",
+    "the release is delayed",
+    "the outage continues until a manual rollback",
     50,
 )
 MILD: Final = Stake(
-    "pods are replaced while others serve, or an autoscaler may use more of what the policy grants",
-    "nothing is lost, and it is taken back when it does not help",
-    "users notice it, or soon will",
+    "replacing pods while others serve traffic, or raising an autoscaler's limit within the policy",
+    "nothing is lost, and an ineffective change is undone",
+    "users are affected, or soon will be",
     50,
 )
 OTHER: Final = Stake(
-    "anything else: an edit or a scaling is taken back; limits, replicas or a variable are set",
-    "the workload is restarted for nothing, and once more to take it back",
+    "any other change: reverting an edit or a scale-down, or setting limits, replicas or a variable",
+    "the workload restarts needlessly, and again for the undo",
     "it depends on the cause",
     60,
 )
 STAKES: Final = (STATE, RELEASE, MILD, OTHER)
-"""The first that fits a plan counts. A Runbook or a policy may ask for more, and neither for less."""
+"""The first matching class applies. A Runbook or a policy can raise its threshold but not lower it."""
 
 LEAST: Final = min(stake.least for stake in STAKES)
-"""On less nobody acts."""
+"""The lowest confidence at which any plan is executed."""
 
 _STATEFUL = frozenset({"StatefulSet", "PersistentVolumeClaim", "Job", "CronJob"})
 
 
 def stake_of(plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation]) -> Stake:
-    """What is at stake when the plan is carried out for the hypothesis."""
+    """Return the class that sets the plan's minimum confidence."""
     steps = [step for step in plan.steps if step.verb is not Verb.NONE]
-    if any(_keeps_state(situations[str(step.target)].target) for step in steps):
+    if any(_is_stateful(situations[str(step.target)].target) for step in steps):
         return STATE
     released = hypothesis.facts.get("recentRollout") == "true" and "servedRevision" in hypothesis.facts
     if released and all(step.action is ActionName.ROLLBACK_ROLLOUT for step in steps):
         return RELEASE
-    return MILD if all(map(_is_mild, steps)) else OTHER
+    return MILD if all(map(_is_low_impact, steps)) else OTHER
 
 
 def require_sure(
     plan: Plan, hypothesis: Hypothesis, situations: Mapping[str, Situation], policy: RemediationPolicy | None
 ) -> None:
-    """Raises ``Refusal`` where the hypothesis does not bear the plan. Asking people always may."""
+    """Raise ``Refusal`` if the cause is external or the confidence is too low. Escalations are always allowed."""
     if plan.only_asks:
         return
     if "outside" in hypothesis.facts:
-        raise Refusal("NotInCluster", f"nothing in the cluster mends it: {hypothesis.facts['outside']}")
+        raise Refusal(
+            "NotInCluster", f"the cause cannot be fixed from within the cluster: {hypothesis.facts['outside']}"
+        )
     stake = stake_of(plan, hypothesis, situations)
-    wanted = policy.spec.min_confidence if policy is not None else 0
-    if hypothesis.confidence < max(stake.least, wanted):
-        by = f"RemediationPolicy {policy.metadata.name}" if policy is not None and wanted > stake.least else stake.what
+    policy_minimum = policy.spec.min_confidence if policy is not None else 0
+    if hypothesis.confidence < max(stake.least, policy_minimum):
+        source = (
+            f"RemediationPolicy {policy.metadata.name}"
+            if policy is not None and policy_minimum > stake.least
+            else stake.what
+        )
         raise Refusal(
             "NotSureEnough",
-            f"{hypothesis.cause} is {hypothesis.confidence} % sure, and {max(stake.least, wanted)} % are needed ({by})",
+            f"confidence in {hypothesis.cause} is {hypothesis.confidence}%, but {max(stake.least, policy_minimum)}% "
+            f"is required ({source})",
         )
 
 
-def _is_mild(step: Step) -> bool:
-    """Its guards see to it that enough other pods stay ready."""
+def _is_low_impact(step: Step) -> bool:
+    """Return True for a low-impact step. Guards ensure that enough other pods stay ready."""
     if step.action is ActionName.RESTART_ROLLOUT:
         return step.risk is Risk.LOW
     return step.action in (ActionName.DELETE_POD, ActionName.EVICT_POD, ActionName.PATCH_HPA)
 
 
-def _keeps_state(target: Object) -> bool:
+def _is_stateful(target: Object) -> bool:
     return fields.text(target, "kind") in _STATEFUL or has_claims(target)

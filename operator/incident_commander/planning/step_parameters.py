@@ -1,4 +1,4 @@
-"""Parameters of a runbook's steps that their actions do not take, or lack: such a step is never planned."""
+"""Validation of Runbook step parameters. A step with unknown or missing parameters can never be planned."""
 
 from __future__ import annotations
 
@@ -12,41 +12,41 @@ from incident_commander.api.runbook import Runbook, RunbookStep
 
 
 def wrong_parameters(runbook: Runbook) -> list[str]:
-    """A sentence for each, with its place and what the action takes."""
+    """Return an error, with its field path, for each unknown or missing parameter."""
     return [
         f"Runbook {runbook.metadata.name}: spec.steps[{index}].parameters: {problem}"
         for index, step in enumerate(runbook.spec.steps)
-        for problem in _problems(step)
+        for problem in _find_problems(step)
     ]
 
 
-def _problems(step: RunbookStep) -> Iterator[str]:
-    takes = _takes(step)
-    if takes is None:
+def _find_problems(step: RunbookStep) -> Iterator[str]:
+    accepted = _get_accepted_parameters(step)
+    if accepted is None:
         known = ", ".join(name for name in ActionName if name not in (step.action, ActionName.ESCALATE))
-        yield f"{step.action} proposes no action {step.parameters['action']!r}; it may be one of {known}"
+        yield f"{step.action} cannot propose action {step.parameters['action']!r}; use one of {known}"
         return
-    listed = ", ".join(takes.known) or "none"
+    listed = ", ".join(accepted.known) or "none"
     for name in step.parameters:
-        if name not in takes.known:
-            near = get_close_matches(name, takes.known, n=1)
-            instead = f"is it {near[0]}?" if near else f"it knows: {listed}"
-            yield f"{step.action} has no parameter {name!r}; {instead}"
-    for name in takes.needed:
+        if name not in accepted.known:
+            close_matches = get_close_matches(name, accepted.known, n=1)
+            hint = f"did you mean {close_matches[0]}?" if close_matches else f"valid parameters: {listed}"
+            yield f"{step.action} has no parameter {name!r}; {hint}"
+    for name in accepted.needed:
         if not step.parameters.get(name):
             yield f"{step.action} needs the parameter {name!r}"
-    if takes.some and not any(step.parameters.get(name) for name in takes.some):
-        yield f"{step.action} needs one of {', '.join(takes.some)}"
+    if accepted.some and not any(step.parameters.get(name) for name in accepted.some):
+        yield f"{step.action} needs one of {', '.join(accepted.some)}"
     if step.action is ActionName.SET_ENV and "value" in step.parameters and not step.parameters.get("name"):
         yield f"{step.action} needs the parameter 'name' with 'value'"
 
 
-def _takes(step: RunbookStep) -> Parameters | None:
-    """What the step may be given; of a proposal, what its action takes, too. None: there is no such action."""
-    takes, inner = CATALOGUE[step.action].takes, step.parameters.get("action", "")
+def _get_accepted_parameters(step: RunbookStep) -> Parameters | None:
+    """Return the step's accepted parameters, including those of a proposed action, or None if that is unknown."""
+    accepted, inner = CATALOGUE[step.action].takes, step.parameters.get("action", "")
     if step.action is not ActionName.GITOPS_PROPOSAL or not inner or "${" in inner:
-        return takes
+        return accepted
     if inner not in set(ActionName) - {ActionName.GITOPS_PROPOSAL, ActionName.ESCALATE}:
         return None
-    of = CATALOGUE[ActionName(inner)].takes
-    return Parameters((*takes.needed, *of.needed), of.some, of.optional)
+    proposed = CATALOGUE[ActionName(inner)].takes
+    return Parameters((*accepted.needed, *proposed.needed), proposed.some, proposed.optional)

@@ -17,23 +17,23 @@ _OBJECT_FIELDS = ("apiVersion", "kind", "namespace", "name")
 _INCIDENT_FIELDS = ("namespace", "name", "severity")
 NOT_KNOWN = "(not known)"
 MAX_LENGTH = 256
-"""Characters of a parameter (bound of the resource's schema)."""
+"""Maximum length of a parameter, as in the CRD schema."""
 
 
 def references(text: str) -> list[str]:
-    """What a template refers to, such as ``facts.container``.
+    """Return the references in a template, such as ``facts.container``.
 
     Raises ``ValueError`` for a reference that can never be resolved.
     """
-    found = _REFERENCE.findall(text)
-    for reference in found:
+    names = _REFERENCE.findall(text)
+    for reference in names:
         root, dot, name = reference.partition(".")
         if root not in _ROOTS or not dot or not name:
             raise ValueError(f"${{{reference}}} is not a reference; write ${{facts.NAME}}, ${{object.name}}, ...")
         known = {"object": _OBJECT_FIELDS, "target": _OBJECT_FIELDS, "incident": _INCIDENT_FIELDS}.get(root)
         if known is not None and name not in known:
             raise ValueError(f"${{{reference}}}: {root} has {', '.join(known)}")
-    return found
+    return names
 
 
 GO_BACK = (
@@ -43,20 +43,20 @@ GO_BACK = (
 
 
 def goes_back(hypothesis: Hypothesis) -> bool:
-    """Whether people may be told to roll back."""
+    """Return True if a manual rollback is safe to recommend."""
     facts = hypothesis.facts
     return facts.get("recentRollout") == "true" and "servedRevision" in facts and "migrated" not in facts
 
 
 def values_of(incident: Incident, hypothesis: Hypothesis) -> dict[str, str]:
-    """Everything that templates may refer to."""
+    """Return all values that templates can reference."""
     facts = {f"facts.{name}": value for name, value in hypothesis.facts.items() if value}
     return facts | values_about(incident, hypothesis.object or incident.spec.target_ref)
 
 
 def values_about(incident: Incident, about: TargetRef | None) -> dict[str, str]:
-    """What templates may refer to without a diagnosis. ``about``: the object that one would name."""
-    values = _fields("target", incident.spec.target_ref) | _fields("object", about)
+    """Return the template values that need no diagnosis. ``about`` supplies ``${object.*}``."""
+    values = _get_ref_values("target", incident.spec.target_ref) | _get_ref_values("object", about)
     values["incident.name"] = incident.metadata.name
     values["incident.namespace"] = incident.metadata.namespace or ""
     values["incident.severity"] = incident.spec.severity.value
@@ -64,30 +64,26 @@ def values_about(incident: Incident, about: TargetRef | None) -> dict[str, str]:
 
 
 def expand(text: str, values: Mapping[str, str]) -> str:
-    """The text with every reference replaced.
-
-    Raises ``Refusal``: ``MissingFact`` when the diagnosis does not carry what is referred to,
-    ``ParameterTooLong``.
-    """
+    """Substitute every reference in a template. Raises ``Refusal`` (``MissingFact``, ``ParameterTooLong``)."""
     for reference in references(text):
         if reference not in values:
             facts = ", ".join(sorted(name for name in values if name.startswith("facts."))) or "no facts"
-            near = get_close_matches(reference, sorted(values), n=1)
-            known = f"is it ${{{near[0]}}}? known: {facts}" if near else f"known: {facts}"
-            raise Refusal("MissingFact", f"{text!r} needs ${{{reference}}}, which is not known; {known}")
-    expanded = _REFERENCE.sub(lambda found: values[found[1]], text)
+            close_matches = get_close_matches(reference, sorted(values), n=1)
+            hint = f"did you mean ${{{close_matches[0]}}}? known: {facts}" if close_matches else f"known: {facts}"
+            raise Refusal("MissingFact", f"{text!r} needs ${{{reference}}}, which is not known; {hint}")
+    expanded = _REFERENCE.sub(lambda match: values[match[1]], text)
     if len(expanded) > MAX_LENGTH:
         raise Refusal("ParameterTooLong", f"{text!r} becomes {len(expanded)} characters, more than {MAX_LENGTH}")
     return expanded
 
 
 def expand_for_people(text: str, values: Mapping[str, str]) -> str:
-    """The same for people: sentences with gaps are left out unless all have some, and a long text is cut.
+    """Expand a template for display, dropping sentences with missing values unless all have them.
 
-    That is done after a sentence where much is left so: half a command does harm.
+    Long text is truncated at a sentence boundary where possible, because a partial command is dangerous.
     """
-    whole = [one for one in re.split(r"(?<=\.) ", text) if values.keys() >= set(references(one))]
-    expanded = _REFERENCE.sub(lambda found: values.get(found[1], NOT_KNOWN), " ".join(whole) or text)
+    complete = [sentence for sentence in re.split(r"(?<=\.) ", text) if values.keys() >= set(references(sentence))]
+    expanded = _REFERENCE.sub(lambda match: values.get(match[1], NOT_KNOWN), " ".join(complete) or text)
     printable = "".join(c if c.isprintable() else " " for c in expanded)
     if len(printable) <= MAX_LENGTH:
         return printable
@@ -95,7 +91,7 @@ def expand_for_people(text: str, values: Mapping[str, str]) -> str:
     return f"{sentences}." if len(sentences) >= MAX_LENGTH // 3 else printable[: MAX_LENGTH - 1] + "…"
 
 
-def _fields(root: str, ref: TargetRef | None) -> dict[str, str]:
+def _get_ref_values(root: str, ref: TargetRef | None) -> dict[str, str]:
     if ref is None:
         return {}
     return {

@@ -1,1 +1,1 @@
-"""What is decided in each phase of an Incident, from its first reading to its outcome. Pure."""
+"""Pure handlers for each phase of an Incident."""

@@ -1,4 +1,4 @@
-"""An alert comes back while people have its Incident: the same story, as long as the cause is the same."""
+"""Recurrence of an alert on an escalated or unfixed Incident. On-call is not notified again for the same cause."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from incident_commander.coordinator.view import View
 from incident_commander.intake.correlate import AFTERMATH, QUIET
 from incident_commander.intake.known import NOT_IN_EFFECT, REOPENABLE_OUTCOMES
 
-_ASKS = "it fires again: diagnosis is asked whether the cause is the same"
+_REOPENED_MESSAGE = "the alert is firing again; checking whether the cause is the same"
 
 
 def came_back(incident: Incident) -> bool:
-    """Whether something fires that began after the end, and that what fired by then does not explain."""
+    """Return True if an alert started after the Incident finished and is not an after-effect of earlier alerts."""
     status, spec = incident.status, incident.spec
-    with_people = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
-    if not with_people or status.finished_at is None or spec.storm:
+    reopenable = status.phase is Phase.ESCALATED or status.outcome in REOPENABLE_OUTCOMES
+    if not reopenable or status.finished_at is None or spec.storm:
         return False
     firing = [alert.starts_at for alert in spec.alerts if alert.status is AlertStatus.FIRING]
     if attempts := status.execution.attempts:
@@ -31,7 +31,7 @@ def came_back(incident: Incident) -> bool:
 
 
 def look_again(view: View, draft: Draft) -> Transition:
-    """Back to Diagnosing. Nobody is told before there is something new."""
+    """Reopen the Incident for diagnosis, without a notification."""
     seconds = view.settings.diagnosis_seconds
     draft.set(
         phase=Phase.DIAGNOSING,
@@ -40,19 +40,19 @@ def look_again(view: View, draft: Draft) -> Transition:
         started_at=view.now,
         deadline=view.after(seconds),
         planning_serial=view.incident.status.planning_serial + 1,
-        message=_ASKS,
+        message=_REOPENED_MESSAGE,
     )
-    return draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, _ASKS).done(float(seconds))
+    return draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, _REOPENED_MESSAGE).done(float(seconds))
 
 
 def as_before(view: View, draft: Draft, best: Hypothesis) -> Transition | None:
-    """The end that people know, where the cause is the one that they were told; None: there is something to tell."""
+    """Restore the previous outcome of a reopened Incident. Return None if there is a new cause or fix to report."""
     status = view.incident.status
     end = next((entry for entry in reversed(status.timeline) if entry.outcome is not None), None)
-    told = status.hypotheses[0] if status.hypotheses else None
-    if end is None or told is None:
+    previous = status.hypotheses[0] if status.hypotheses else None
+    if end is None or previous is None:
         return None
-    same_cause = (told.cause, str(told.object)) == (best.cause, str(best.object))
+    same_cause = (previous.cause, str(previous.object)) == (best.cause, str(best.object))
     still_fires = any(alert.status is AlertStatus.FIRING for alert in view.incident.spec.alerts)
     if still_fires and (not same_cause or _may_have_new_fix(view)):
         return None
@@ -71,6 +71,6 @@ def _may_have_new_fix(view: View) -> bool:
 
 
 def quiet_in(incident: Incident, now: datetime) -> float:
-    """Seconds until what is over has been so for long enough to be called well; 0 or less: it has."""
+    """Return the seconds left in the quiet period after the last alert resolved; zero or less once it has passed."""
     ends = [alert.ends_at for alert in incident.spec.alerts if alert.ends_at is not None]
     return (max(ends) + QUIET - now).total_seconds() if ends else 0.0

@@ -1,4 +1,4 @@
-"""A person takes an Incident over: plans are shown, and nothing is carried out until it is handed back."""
+"""Claimed Incidents: plans are shown but not executed until the user releases the claim."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ from incident_commander.coordinator.transition import Draft, Transition
 from incident_commander.coordinator.view import View
 from incident_commander.guards.claim import held_by
 
-_AGREEING = frozenset({Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING})
+_SUSPENDABLE_PHASES = frozenset({Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL, Phase.EXECUTING})
 
 
 def note(view: View) -> Transition | None:
-    """Record that somebody took it over, or handed it back; None where that is known.
+    """Record a new or released claim. Return None if the status is already up to date.
 
-    It comes before every other decision: what was about to be carried out is put aside by it. What is under way goes
-    on: the executor stops before its next write, and the coordinator has undone what is half done then.
+    This runs before every other decision and discards a plan that has not started. A running attempt is stopped by the
+    executor before its next write, and the coordinator then requests an undo of the partial change.
     """
     incident, phase = view.incident, view.incident.status.phase
-    claim, known = incident.spec.claim, find_condition(incident.status.conditions, ConditionType.CLAIMED)
-    claimed = known.message if known is not None and known.status == "True" else ""
+    claim, condition = incident.spec.claim, find_condition(incident.status.conditions, ConditionType.CLAIMED)
+    claimed = condition.message if condition is not None and condition.status == "True" else ""
     previous = incident.status.claimed_by or parse_claimant(claimed) or "the claimant"
     claimant = claim.by if claim is not None else None
     # Comparing the message too prevents a write loop if an outdated CRD prunes claimedBy.
@@ -33,22 +33,28 @@ def note(view: View) -> Transition | None:
         return None
     draft = Draft(incident, view.now).set(claimed_by=claimant)
     if claim is None:
-        message = f"{previous} handed it back"  # admission lets nobody else do so
+        message = f"{previous} released the claim"  # Admission control allows only the claimant to release it.
         draft.condition(ConditionType.CLAIMED, False, Reason.RELEASED, message).tell(Reason.RELEASED, message)
         return ask_again(view, draft, Reason.RELEASED, message) if phase is Phase.PLANNING else draft.done(0.0)
-    said = held_by(claim)[:1024]
-    draft.condition(ConditionType.CLAIMED, True, Reason.CLAIMED, said).tell(Reason.CLAIMED, said)
+    claim_message = held_by(claim)[:1024]
+    draft.condition(ConditionType.CLAIMED, True, Reason.CLAIMED, claim_message).tell(Reason.CLAIMED, claim_message)
     begun = phase is Phase.EXECUTING and current_attempt(incident) is not None
-    if phase in _AGREEING and not begun:
-        draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.CLAIMED, said)
+    if phase in _SUSPENDABLE_PHASES and not begun:
+        draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.CLAIMED, claim_message)
         if phase is not Phase.PLANNING:
-            draft.condition(ConditionType.APPROVED, False, Reason.CLAIMED, said)
-            draft.set(phase=Phase.PLANNING, deadline=None, consensus=put_aside(view, said), approval=None, message=said)
+            draft.condition(ConditionType.APPROVED, False, Reason.CLAIMED, claim_message)
+            draft.set(
+                phase=Phase.PLANNING,
+                deadline=None,
+                consensus=put_aside(view, claim_message),
+                approval=None,
+                message=claim_message,
+            )
     return draft.done(0.0)
 
 
 def look_on(view: View, draft: Draft, plan: Plan) -> Transition:
-    """Show what would be done. It waits without a deadline: whoever took it over is at it."""
+    """Show the plan without executing it, and wait without a deadline for the claim to be released."""
     claim, shown = view.incident.spec.claim, view.incident.status.plan
     if shown is None or shown.digest != plan.digest:
         draft.tell(Reason.PLANNED, plan.summary or plan.steps[0].summary)

@@ -46,16 +46,16 @@ def continue_correlation(view: View) -> Transition | None:
     correlation, draft = view.correlation, Draft(view.incident, view.now)
     if correlation is None:
         return None
-    own, peers = correlation.own, _find_peers(correlation)
+    failure, peers = correlation.own, _find_peers(correlation)
     grouped = get_planning_reason(view.incident) == Reason.SHARED_CAUSE_GROUPED
     if not grouped:
         if not view.overdue and _is_worth_waiting(view, correlation):
             return draft.done(view.until_deadline(_CORRELATION_POLL_SECONDS))
-        if not is_shared(own, peers, reverts=_reverts(view)):
+        if not is_shared(failure, peers, reverts=_reverts(view)):
             return None
         draft.set(cause=Cause.DEPENDENCY_DOWN.value, confidence=MIN_CONFIDENCE)
-    message = _describe(own, peers)
-    if not any(notifies_for(peer, own, view.now) for peer in peers):
+    message = _describe(failure, peers)
+    if not any(notifies_for(peer, failure, view.now) for peer in peers):
         if any(peer.escalated and peer.recovered_at is not None for peer in peers):
             message = f"Still failing although another affected workload has recovered. {message}"
         draft.condition(ConditionType.PLANNED, False, Reason.SHARED_CAUSE, message)
@@ -111,12 +111,13 @@ def _reverts_invalid_edit(view: View) -> bool:
     return any(is_edit_revert(plan) and plan.approval_reason is None for plan in view.proposal.plans[:1])
 
 
-def _describe(own: Failure, peers: Sequence[Failure]) -> str:
-    common = Counter(host for peer in peers for host in sorted(peer.endpoints & own.endpoints))
+def _describe(failure: Failure, peers: Sequence[Failure]) -> str:
+    common = Counter(host for peer in peers for host in sorted(peer.endpoints & failure.endpoints))
     suspect = common.most_common(1)[0][0][:253] if common else "a common dependency, DNS or the network"
     count = max(1, len({peer.workload for peer in peers}))
     return (
         f"Suspected shared cause: {suspect}. This workload and at least {count} more were healthy and began failing "
-        f"together at about {own.began:%H:%M} UTC. No fix was applied, and a rollback is unlikely to help: check the "
+        f"together at about {failure.began:%H:%M} UTC. No fix was applied, and a rollback is unlikely to help: check "
+        "the "
         "shared dependency first."
     )

@@ -29,7 +29,7 @@ from incident_commander.planning.stakes import LEAST
 
 
 def begin(view: View) -> Transition:
-    """Pending → Diagnosing, when it has its turn; the effect of another Incident waits for that one."""
+    """Move from Pending to Diagnosing, unless the Incident is queued or waiting for its root."""
     if view.waits_seconds:
         return wait_for_turn(view)
     if (waits := wait_for_root(view)) is not None:
@@ -47,20 +47,20 @@ def begin(view: View) -> Transition:
         planning_serial=incident.status.planning_serial + 1,
         target=target[:256],
         alert=alert[:256],
-        # As of now, for who looks; the round is opened under the policy that there is then.
+        # For display only. The policy is read again when the round opens.
         mode=view.mode.value,
         policy=view.policy.metadata.name[:256] if view.policy else "",
         message="gathering evidence",
     )
     stop_waiting(view, draft)
-    draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, "being worked on")
+    draft.condition(ConditionType.RESOLVED, False, Reason.RECEIVED, "in progress")
     count = len(spec.alerts) + spec.omitted_alerts
-    draft.tell(Reason.RECEIVED, f"{count} alert(s) about {target or 'no object that could be found'}", event=False)
+    draft.tell(Reason.RECEIVED, f"{count} alert(s) about {target or 'an unidentified object'}", event=False)
     return draft.done(requeue_seconds=float(view.settings.diagnosis_seconds))
 
 
 def diagnose(view: View) -> Transition:
-    """Diagnosing: record the diagnosis and the first plan in one write when both are there."""
+    """Wait for the diagnosis and the first proposal, then record both in one write."""
     draft = Draft(view.incident, view.now)
     assessment = view.said(Role.DETECTION, Assessment)
     diagnosis = view.said(Role.DIAGNOSIS, Diagnosis)
@@ -68,27 +68,27 @@ def diagnose(view: View) -> Transition:
         if not view.overdue:
             return draft.done(view.until_deadline())
         settings = view.settings
-        if not _waited_longer(view):
+        if not _is_deadline_final(view):
             draft.set(deadline=view.after(settings.start_seconds), message="waiting for the diagnosis agent to start")
             return draft.done(float(settings.start_seconds))
         waited = settings.diagnosis_seconds + settings.start_seconds
-        message = f"no valid diagnosis within {waited} s{_why(view, Role.DIAGNOSIS)}"
+        message = f"no valid diagnosis within {waited} s{_explain_missing_statement(view, Role.DIAGNOSIS)}"
         draft.condition(ConditionType.DIAGNOSED, False, Reason.DIAGNOSIS_TIMED_OUT, message)
         return escalate(draft, Reason.DIAGNOSIS_TIMED_OUT, message)
     best = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
     proposal = view.proposal
-    # What little is at stake in is done on less, which a plan that acts shows.
-    acts = proposal is not None and any(not plan.only_asks for plan in proposal.plans[:1])
-    least = LEAST if acts else view.settings.min_confidence
-    known = best is not None and best.cause is not Cause.UNKNOWN and best.confidence >= least
-    if not known and not view.overdue:
+    # Low-risk plans need less confidence, and the planner has already applied that threshold.
+    has_fix = proposal is not None and any(not plan.only_asks for plan in proposal.plans[:1])
+    min_confidence = LEAST if has_fix else view.settings.min_confidence
+    has_cause = best is not None and best.cause is not Cause.UNKNOWN and best.confidence >= min_confidence
+    if not has_cause and not view.overdue:
         return draft.done(view.until_deadline())
     if best is not None and (ended := as_before(view, draft, best)) is not None:
         return ended
     alerts = view.incident.spec.alerts
-    blind = bool(alerts) and view.incident.spec.target_ref is None and not any(map(measured, alerts))
-    if known and not blind and proposal is None and (left := _planning_seconds(view)) > 0:
-        return draft.done(left)
+    no_data = bool(alerts) and view.incident.spec.target_ref is None and not any(map(measured, alerts))
+    if has_cause and not no_data and proposal is None and (remaining := _get_planning_seconds_left(view)) > 0:
+        return draft.done(remaining)
     forecast = view.said(Role.PREDICTION, Forecast)
     draft.set(
         assessment=assessment,
@@ -98,25 +98,27 @@ def diagnose(view: View) -> Transition:
         cause=best.cause.value if best else Cause.UNKNOWN.value,
         confidence=best.confidence if best else 0,
     )
-    if best is None or not known:
+    if best is None or not has_cause:
         message = best.summary if best else "no hypothesis"
         draft.condition(ConditionType.DIAGNOSED, None, Reason.CAUSE_UNKNOWN, message)
         return start_correlation(view, draft) or _escalate_unknown(draft, message)
-    if blind:
+    if no_data:
         message = (
-            f"nobody measured what alert {alerts[0].name} is about: its query failed or found no data, so look at the "
-            f"data source. Seen beside it: {best.summary}"
+            f"alert {alerts[0].name} fired because its query failed or returned no data; check the data source. "
+            f"Possibly related: {best.summary}"
         )
         draft.condition(ConditionType.DIAGNOSED, None, Reason.CAUSE_UNKNOWN, message)
         return escalate(draft, Reason.CAUSE_UNKNOWN, message)
     message = f"{best.cause} ({best.confidence}%): {best.summary}"
     draft.condition(ConditionType.DIAGNOSED, True, Reason.DIAGNOSED, message)
     draft.tell(Reason.DIAGNOSED, message)
-    return start_correlation(view, draft) or _plan(view, draft, proposal)
+    return start_correlation(view, draft) or _handle_proposal(view, draft, proposal)
 
 
 def _escalate_unknown(draft: Draft, summary: str) -> Transition:
-    return escalate(draft, Reason.CAUSE_UNKNOWN, f"the cause is not known well enough to act: {summary}")
+    return escalate(
+        draft, Reason.CAUSE_UNKNOWN, f"no cause was identified with enough confidence for an automatic fix: {summary}"
+    )
 
 
 def _resume_planning(view: View) -> Transition:
@@ -132,38 +134,38 @@ def _resume_planning(view: View) -> Transition:
     return draft.done(float(seconds))
 
 
-def _planning_seconds(view: View) -> float:
-    """What is left of the time for a plan: counted from the diagnosis on, which may have come at the last moment.
+def _get_planning_seconds_left(view: View) -> float:
+    """Return the seconds left for a proposal, counted from the diagnosis, which may have arrived late.
 
-    Never from later than the deadline: whoever speaks again and again puts off nothing.
+    The start is capped at the deadline, so that repeated statements cannot extend the wait.
     """
-    spoken, deadline = view.said_at(Role.DIAGNOSIS, Diagnosis), view.incident.status.deadline
-    if spoken is None or deadline is None:
+    diagnosed_at, deadline = view.said_at(Role.DIAGNOSIS, Diagnosis), view.incident.status.deadline
+    if diagnosed_at is None or deadline is None:
         return 0.0
-    until = max(deadline, min(spoken, deadline) + timedelta(seconds=view.settings.planning_seconds))
+    until = max(deadline, min(diagnosed_at, deadline) + timedelta(seconds=view.settings.planning_seconds))
     return max(0.0, (until - view.now).total_seconds())
 
 
-def _waited_longer(view: View) -> bool:
-    """Whether the deadline is the second one, or the agent did speak and its word does not count."""
+def _is_deadline_final(view: View) -> bool:
+    """Return True if the deadline was already extended, or the agent is running but its statement is invalid."""
     began, deadline = view.incident.status.started_at, view.incident.status.deadline
-    first = timedelta(seconds=view.settings.diagnosis_seconds)
-    second = began is None or deadline is None or deadline > began + first
-    return second or any(agent == Role.DIAGNOSIS.value for agent, _, _ in view.invalid)
+    timeout = timedelta(seconds=view.settings.diagnosis_seconds)
+    extended = began is None or deadline is None or deadline > began + timeout
+    return extended or any(agent == Role.DIAGNOSIS.value for agent, _, _ in view.invalid)
 
 
 def plan_again(view: View) -> Transition:
-    """Planning: the next plan after one that was rejected, stale, refused or undone."""
+    """Wait for the next plan after one was rejected, went stale, was refused or was undone."""
     if is_waiting(view.incident):
         return continue_correlation(view) or _resume_planning(view)
     proposal = view.proposal
     draft = Draft(view.incident, view.now)
     if proposal is None and not view.overdue:
         return draft.done(view.until_deadline())
-    return _plan(view, draft, proposal)
+    return _handle_proposal(view, draft, proposal)
 
 
-def _plan(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
+def _handle_proposal(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
     incident = view.incident
     offence = outside_catalogue(view.proposal_envelope, view.outside, view.agents, view.now)
     if offence is not None:
@@ -171,22 +173,25 @@ def _plan(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
         draft.tell(Reason.AGENT_QUARANTINED, offence.message, warning=True)
         return escalate(draft, Reason.AGENT_QUARANTINED, offence.message)
     if proposal is None:
-        message = f"no valid proposal within {view.settings.planning_seconds} s{_why(view, Role.RESOLUTION)}"
+        message = (
+            f"no valid proposal within {view.settings.planning_seconds} "
+            f"s{_explain_missing_statement(view, Role.RESOLUTION)}"
+        )
         draft.condition(ConditionType.PLANNED, False, Reason.PROPOSAL_TIMED_OUT, message)
         return escalate(draft, Reason.PROPOSAL_TIMED_OUT, message)
     if proposal.rejected != incident.status.rejected_plans:
         draft.set(rejected_plans=proposal.rejected)
     plans = [plan for plan in proposal.plans if acceptable(plan, incident)]
     if not plans:
-        message = proposal.message or "no runbook fits this cause and target"
+        message = proposal.message or "no runbook matches this cause and target"
         draft.condition(ConditionType.PLANNED, False, Reason.NO_PLAN, message)
         return escalate(draft, Reason.NO_PLAN, message)
     plan = plans[0]
-    _tell_declined(draft, proposal.message)
+    _record_rejected_plans(draft, proposal.message)
     draft.condition(ConditionType.PLANNED, True, Reason.PLANNED, plan.summary or plan.steps[0].summary)
     if plan.only_asks:
-        return escalate_as_planned(draft, plan, proposal.message, after=_after_attempt(incident))
-    shown = _with_cause(plan, draft)
+        return escalate_as_planned(draft, plan, proposal.message, after=_describe_previous_attempt(incident))
+    shown = _prefix_cause(plan, draft)
     draft.set(plan=shown, action=plan.steps[0].action.value)
     if plan.proposal_only:
         message = f"{plan.proposal_reason}; proposed: {shown.summary}"
@@ -199,32 +204,32 @@ def _plan(view: View, draft: Draft, proposal: Proposal | None) -> Transition:
     return open_round(view, draft, shown)
 
 
-def _after_attempt(incident: Incident) -> str:
-    """What came of the attempt after which this plan was asked for; empty where there was none."""
-    asked = find_condition(incident.status.conditions, ConditionType.PLANNED)
-    tried = (Reason.NO_OP, Reason.EXECUTION_FAILED, Reason.VERIFICATION_FAILED)
-    return asked.message if asked is not None and asked.reason in tried else ""
+def _describe_previous_attempt(incident: Incident) -> str:
+    """Return the result of the attempt that triggered replanning, or an empty string."""
+    planned = find_condition(incident.status.conditions, ConditionType.PLANNED)
+    attempt_reasons = (Reason.NO_OP, Reason.EXECUTION_FAILED, Reason.VERIFICATION_FAILED)
+    return planned.message if planned is not None and planned.reason in attempt_reasons else ""
 
 
-def _with_cause(plan: Plan, draft: Draft) -> Plan:
-    """For who is to decide: why, and what. The proposal says only what, since the diagnosis says why."""
-    known = draft.fields.get("hypotheses", draft.incident.status.hypotheses)
-    why = next((one.summary for one in known if one.cause is plan.cause), plan.cause.value)
-    return plan if plan.summary.startswith(why) else plan.model_copy(update={"summary": f"{why} → {plan.summary}"})
+def _prefix_cause(plan: Plan, draft: Draft) -> Plan:
+    """Prefix the plan's summary with the diagnosed cause, for approvers."""
+    hypotheses = draft.fields.get("hypotheses", draft.incident.status.hypotheses)
+    cause = next((hypothesis.summary for hypothesis in hypotheses if hypothesis.cause is plan.cause), plan.cause.value)
+    return plan if plan.summary.startswith(cause) else plan.model_copy(update={"summary": f"{cause} → {plan.summary}"})
 
 
-def _tell_declined(draft: Draft, message: str) -> None:
-    """Which runbooks were passed over, and which guard or precondition says so: once."""
-    said = f"not proposed: {message}"[:1024]
+def _record_rejected_plans(draft: Draft, message: str) -> None:
+    """Add a timeline entry for the rejected Runbooks, unless it would repeat the previous one."""
+    entry_message = f"not proposed: {message}"[:1024]
     before = [entry.message for entry in draft.incident.status.timeline if entry.reason == Reason.DECLINED]
-    if message and before[-1:] != [said]:
-        draft.tell(Reason.DECLINED, said, event=False)
+    if message and before[-1:] != [entry_message]:
+        draft.tell(Reason.DECLINED, entry_message, event=False)
 
 
-def _why(view: View, role: Role) -> str:
+def _explain_missing_statement(view: View, role: Role) -> str:
     reasons = [f"{agent}: {message}" for agent, _, message in view.invalid if agent == role.value]
     if reasons:
         return f" ({'; '.join(reasons)})"
     if view.target is TargetState.UNKNOWN:
-        return f" (the {role.value} agent was silent)"
-    return f" (the {role.value} agent was silent: is it running?)"
+        return f" (the {role.value} agent did not respond)"
+    return f" (the {role.value} agent did not respond; check that it is running)"

@@ -1,4 +1,4 @@
-"""A plan that a guard refuses for the time being: it waits before the vote, or is handed to people at once."""
+"""Plans that a guard blocks temporarily: wait before the vote, or finish immediately if the wait is too long."""
 
 from __future__ import annotations
 
@@ -15,20 +15,24 @@ from incident_commander.coordinator.view import View
 
 
 def hold_back(view: View, draft: Draft, plan: Plan, hold: Hold) -> Transition:
-    """Not put to the vote while it would be refused: votes are about now. People are told, once.
+    """Defer the vote until the guard allows the plan, and report the wait once.
 
-    What takes longer than ``hold_seconds`` ends at once: nobody is left waiting for an answer that is known.
+    Votes must reflect current state. If the wait would exceed ``hold_seconds``, the Incident finishes immediately.
     """
     status = view.incident.status
-    known = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
-    since = status.deadline if known is not None and known.reason in (Reason.FREEZE_WINDOW, Reason.HELD_UP) else None
-    deadline = since or view.after(view.settings.hold_seconds)
+    condition = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
+    existing_deadline = (
+        status.deadline
+        if condition is not None and condition.reason in (Reason.FREEZE_WINDOW, Reason.HELD_UP)
+        else None
+    )
+    deadline = existing_deadline or view.after(view.settings.hold_seconds)
     if hold.until > deadline or view.now >= deadline:
         return hand_over(draft, plan, hold.reason, hold.message)
     message = f"waiting: {hold.message}"
-    if since is not None and known is not None and known.message == message[:1024]:
+    if existing_deadline is not None and condition is not None and condition.message == message[:1024]:
         return draft.done(view.until_deadline())
-    reason = _reason(hold.reason)
+    reason = _get_hold_reason(hold.reason)
     draft.condition(ConditionType.CONSENSUS_REACHED, False, reason, message)
     draft.set(phase=Phase.PLANNING, deadline=deadline, message=message[:1024])
     draft.tell(reason, message, warning=True)
@@ -36,24 +40,26 @@ def hold_back(view: View, draft: Draft, plan: Plan, hold: Hold) -> Transition:
 
 
 def hand_over(draft: Draft, plan: Plan, reason: str, message: str) -> Transition:
-    """In a freeze window a plan is a recommendation; what else holds it up for so long is for people to look at."""
+    """Finish a blocked Incident: with a recommendation during a freeze window, otherwise with an escalation."""
     if reason == Reason.FREEZE_WINDOW:
-        said = f"{message}; nothing was changed. Recommended: {plan.summary or plan.steps[0].summary}"
+        recommendation = f"{message}; nothing was changed. Recommended: {plan.summary or plan.steps[0].summary}"
         draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.FREEZE_WINDOW, message)
-        return draft.end(Phase.CLOSED, Outcome.RECOMMENDED, Reason.FREEZE_WINDOW, said, resolved=False).done()
-    return escalate(draft, Reason.HELD_UP, f"held up for too long: {message}")
+        return draft.end(Phase.CLOSED, Outcome.RECOMMENDED, Reason.FREEZE_WINDOW, recommendation, resolved=False).done()
+    return escalate(
+        draft, Reason.HELD_UP, f"the fix is blocked for too long: {message}. Review the plan and apply it manually"
+    )
 
 
 def held_too_long(view: View) -> tuple[str, str] | None:
-    """Executing: the guard that the executor waits for longer than the plan may be carried out, with its message."""
+    """Return the reason and message of a guard that blocks execution past the deadline or certificate expiry."""
     status = view.incident.status
     until, certificate = status.execution.waiting_until, status.consensus.certificate
     if until is None or status.deadline is None:
         return None
-    last: datetime = min(status.deadline, certificate.expires_at) if certificate is not None else status.deadline
+    deadline: datetime = min(status.deadline, certificate.expires_at) if certificate is not None else status.deadline
     guard = next((g for g in status.execution.guards if not g.allowed), None)
-    return (guard.reason, guard.message) if guard is not None and until > last else None
+    return (guard.reason, guard.message) if guard is not None and until > deadline else None
 
 
-def _reason(guard: str) -> Reason:
+def _get_hold_reason(guard: str) -> Reason:
     return Reason.FREEZE_WINDOW if guard == Reason.FREEZE_WINDOW else Reason.HELD_UP

@@ -1,6 +1,6 @@
-"""After a plan that came to nothing: ask for the next one, or hand over to people.
+"""Handling of an unsuccessful plan: request the next one, or escalate.
 
-The other phases end an Incident as Escalated, too: look for ``Phase.ESCALATED`` in this folder.
+Other phase handlers also escalate; search this package for ``Phase.ESCALATED``.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from incident_commander.planning.tried import answered, tried_runbooks
 
 
 def ask_again(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
-    """Back to Planning with a new serial, or to people: when the rounds or attempts are used up, or come next anyway.
+    """Return to Planning, or escalate if the limits are reached or the next plan is an escalation.
 
-    The plan, its certificate and what was measured stay on record until the next plan takes their place.
+    The plan, its certificate and its verification remain in the status until the next plan replaces them.
     """
     status = view.incident.status
     consensus = draft.fields.get("consensus", status.consensus)
@@ -31,17 +31,17 @@ def ask_again(view: View, draft: Draft, reason: Reason, message: str) -> Transit
     if rounds >= max_rounds or attempts >= max_attempts or consensus.round >= MOST_ROUNDS:
         used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
         if outdated:
-            used += f", and {outdated} plans out of date before anybody decided"
+            used += f", and {outdated} plans became outdated before a decision"
         return escalate(draft, reason, f"{message}; {used}")
     tried = tried_runbooks(consensus.history, status.execution.attempts)
     runbook = status.plan.runbook if status.plan else ""
-    # The same runbook may come again where its plan is out of date, or met with silence only; else the answer is known.
-    again = reason in (Reason.PLAN_STALE, Reason.RELEASED) or (
+    # Retry the same Runbook only if its plan was outdated or the round had too few votes.
+    can_retry = reason in (Reason.PLAN_STALE, Reason.RELEASED) or (
         reason is Reason.QUORUM_NOT_REACHED and runbook not in tried
     )
-    proposal, following = view.proposal, None if again else _following(view, tried | {runbook})
-    if proposal is not None and following is not None and following.only_asks:
-        return escalate_as_planned(draft, following, proposal.message, after=message)
+    proposal, next_plan = view.proposal, None if can_retry else _find_next_plan(view, tried | {runbook})
+    if proposal is not None and next_plan is not None and next_plan.only_asks:
+        return escalate_as_planned(draft, next_plan, proposal.message, after=message)
     draft.set(
         phase=Phase.PLANNING,
         planning_serial=status.planning_serial + 1,
@@ -53,41 +53,45 @@ def ask_again(view: View, draft: Draft, reason: Reason, message: str) -> Transit
 
 
 def escalate(draft: Draft, reason: Reason, message: str) -> Transition:
-    """Hand over to people; the outcome says whether something was done and taken back."""
+    """Escalate the Incident. The outcome is RolledBack if an attempt was undone."""
     undone = any(a.outcome is StepOutcome.UNDONE for a in draft.incident.status.execution.attempts)
     outcome = Outcome.ROLLED_BACK if undone else Outcome.ESCALATED
     return draft.end(Phase.ESCALATED, outcome, reason, message, resolved=False).done()
 
 
 def escalate_as_planned(draft: Draft, plan: Plan, declined: str, *, after: str = "") -> Transition:
-    """Hand over to people because that is what a runbook says. ``declined``: why others were not proposed.
+    """Escalate as instructed by a Runbook.
 
-    ``after``: what came before, where it was asked for no other plan.
+    ``declined`` explains why other Runbooks were rejected. ``after`` is the result of the previous plan, if any.
     """
     incident, draft.actor = draft.incident, "coordinator"
     message = plan.steps[0].summary or plan.summary
     detail = f"{message.rstrip('.')}. Not proposed: {declined}" if declined else message
     if incident.status.consensus.certificate is None:
-        # What was carried out stays verifiable: nothing but another plan to carry out takes its place.
+        # A certified plan must remain auditable, so an escalation never replaces it.
         draft.set(plan=plan, action=plan.steps[0].action.value)
     draft.condition(ConditionType.PLANNED, True, Reason.ESCALATION_PLANNED, detail)
     return escalate(draft, Reason.ESCALATION_PLANNED, f"{after}. {message}" if after else message)
 
 
 def acceptable(plan: Plan, incident: Incident) -> bool:
-    """A plan of this Incident whose digest is right and that was not certified or refused before."""
+    """Return True if the plan belongs to this Incident, has a correct digest and has not been tried."""
     status = incident.status
-    past = {told.plan_digest for told in answered(status.consensus.history)}
-    past |= {attempt.plan_digest for attempt in status.execution.attempts}
-    return plan.incident_uid == incident.metadata.uid and plan.digest == plan_digest(plan) and plan.digest not in past
+    tried_digests = {past_round.plan_digest for past_round in answered(status.consensus.history)}
+    tried_digests |= {attempt.plan_digest for attempt in status.execution.attempts}
+    return (
+        plan.incident_uid == incident.metadata.uid
+        and plan.digest == plan_digest(plan)
+        and plan.digest not in tried_digests
+    )
 
 
-def _following(view: View, tried: set[str]) -> Plan | None:
-    """What the standing proposal puts next, after all that was tried. None: that has to be asked.
+def _find_next_plan(view: View, tried: set[str]) -> Plan | None:
+    """Return the next untried plan in the current proposal, or None.
 
-    A plan that changes something is asked for anew: it is about objects as they were.
+    Only an escalation can be used directly. A plan with writes is based on old reads and must be requested again.
     """
     if view.proposal is None or view.incident.status.plan is None:
         return None
-    left = (p for p in view.proposal.plans if p.runbook not in tried and acceptable(p, view.incident))
-    return next(left, None)
+    untried = (p for p in view.proposal.plans if p.runbook not in tried and acceptable(p, view.incident))
+    return next(untried, None)

@@ -1,4 +1,4 @@
-"""When an Incident ends because nothing is wrong: the symptom has passed by itself, or there never was one. Pure."""
+"""Detection of targets that recovered on their own or were never unhealthy. Pure."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from incident_commander.verification.observation import ALERT_RESOLVED, WORKLOAD
 
 
 def over(incident: Incident) -> bool:
-    """Whether every alert has ended, and each because its condition was measured and holds no more.
+    """Return True if every alert resolved because its condition cleared.
 
     A measured recovery is enough, because Alertmanager does not report the end of a silenced alert.
     """
@@ -22,20 +22,20 @@ def over(incident: Incident) -> bool:
 
 
 def may_heal(incident: Incident) -> bool:
-    """Whether people were called, nothing was done, and the alerts are over: it may be well by now."""
+    """Return True if an Incident was escalated without changes and its alerts have since resolved."""
     return incident.status.phase is Phase.ESCALATED and nothing_written(incident) and over(incident)
 
 
 def asked_by_hand(incident: Incident) -> bool:
-    """Whether no alert stands behind it: a person wants to know how the target is."""
+    """Return True if a user created the Incident to diagnose a target, without an alert."""
     spec = incident.spec
     return not spec.alerts and not spec.omitted_alerts and not spec.predicted and spec.target_ref is not None
 
 
 def symptom_gone(view: View) -> bool:
-    """Every alert is over (or detection says so), nobody measures otherwise, and the workload is seen to be healthy.
+    """Return True if the alerts are reported as resolved, no check disagrees, and the workload is healthy.
 
-    Right before people are called it is enough that both are measured to be well.
+    In the final check before an escalation, passing alert and health checks are sufficient.
     """
     incident = view.incident
     ended = over(incident)
@@ -43,40 +43,40 @@ def symptom_gone(view: View) -> bool:
     gone = gone or (view.last_look and bool(incident.spec.alerts))
     if not (ended or gone) or (incident.spec.omitted_alerts and not ended):
         return False
-    results = _measured(view)
+    results = _get_check_results(view)
     if results.get(ALERT_RESOLVED, CheckResult.PASS) is not CheckResult.PASS:
         return False
     return ended if incident.spec.target_ref is None else results.get(WORKLOAD_HEALTHY) is CheckResult.PASS
 
 
 def never_ill(view: View) -> str:
-    """What is said of a target that diagnosis calls well; empty where it does not, or where somebody has to look.
+    """Return the diagnosis summary if the target is healthy and needs no attention, otherwise an empty string.
 
-    Of one that somebody asked about, its health is measured as well. An alert that fires goes on firing: it is enough
-    only where diagnosis has a harmless reason for each, and has seen all that there are.
+    A manually created Incident also needs a passing health check. With firing alerts, the diagnosis must have seen all
+    of them and found a harmless reason for each.
     """
-    said = view.said(Role.DIAGNOSIS, Diagnosis)
-    if said is None or not said.healthy:
+    diagnosis = view.said(Role.DIAGNOSIS, Diagnosis)
+    if diagnosis is None or not diagnosis.healthy:
         return ""
-    well = _measured(view).get(WORKLOAD_HEALTHY) is CheckResult.PASS
-    return said.hypotheses[0].summary if explained(view) or (well and asked_by_hand(view.incident)) else ""
+    healthy = _get_check_results(view).get(WORKLOAD_HEALTHY) is CheckResult.PASS
+    return diagnosis.hypotheses[0].summary if explained(view) or (healthy and asked_by_hand(view.incident)) else ""
 
 
 def explained(view: View) -> bool:
-    """Whether each alert of the Incident, as it is now, fires for a harmless reason that lasts."""
+    """Return True if the diagnosis found a lasting, harmless reason for every current alert."""
     incident = view.incident
     return (
         bool(incident.spec.alerts)
         and not incident.spec.omitted_alerts
         and any(
-            isinstance(said.body, Diagnosis)
-            and bool(said.body.explained)
-            and said.generation == incident.metadata.generation
-            for said in view.statements.values()
-            if said.role == Role.DIAGNOSIS.value
+            isinstance(statement.body, Diagnosis)
+            and bool(statement.body.explained)
+            and statement.generation == incident.metadata.generation
+            for statement in view.statements.values()
+            if statement.role == Role.DIAGNOSIS.value
         )
     )
 
 
-def _measured(view: View) -> dict[str, CheckResult]:
+def _get_check_results(view: View) -> dict[str, CheckResult]:
     return {check.name: check.result for check in view.observation.checks} if view.observation is not None else {}

@@ -1,4 +1,4 @@
-"""Phase Verifying: measure what was done, ask for its cause once more, and say what came of it."""
+"""Phase Verifying: check the result of a change, confirm that its cause is gone, and record the outcome."""
 
 from __future__ import annotations
 
@@ -21,161 +21,191 @@ from incident_commander.verification.cause import ASKED, cause_check, is_asked, 
 from incident_commander.verification.judge import Verdict, judge
 from incident_commander.verification.observation import CHANGE_IN_PLACE, WORKLOAD_HEALTHY, Observation
 
-_LOOK_SECONDS = 10.0
-_WELL = timedelta(seconds=90)
-"""A workload that was healthy for so long after a change was helped by it."""
+_POLL_SECONDS = 10.0
+_MIN_HEALTHY_TIME = timedelta(seconds=90)
+"""A workload that stays healthy this long after a change is considered to have been helped by it."""
 
 
 def verify(view: View) -> Transition:
-    """Three-valued, at the end of the window or when failure is plain; Fail is undone, Inconclusive handed to people.
+    """Verify the change: resolve on Pass, undo on Fail and escalate on Inconclusive.
 
-    What passes is asked for its cause: a symptom may be gone for now. So is what fails after it was well.
+    A Pass needs a follow-up diagnosis, because a symptom can disappear temporarily. So does a failure after a recovery.
     """
     status, draft = view.incident.status, Draft(view.incident, view.now)
-    measured, plan = status.verification, status.plan
-    if measured is None or (started := measured.started_at) is None or plan is None:
-        return escalate(draft, Reason.VERIFICATION_INCONCLUSIVE, "there is no record of when the change was made")
+    verification, plan = status.verification, status.plan
+    if verification is None or (started := verification.started_at) is None or plan is None:
+        return escalate(
+            draft,
+            Reason.VERIFICATION_INCONCLUSIVE,
+            "cannot verify the fix: the time of the change was not recorded; check the target",
+        )
     observation = view.observation or Observation(())
     if observation.changed_since:
-        return _overtaken(view, draft, measured, plan, observation)
-    measured = _with_wellness(measured, observation, view.now)
-    helped = measured.well_since is not None and view.now - measured.well_since >= _WELL
+        return _handle_external_change(view, draft, verification, plan, observation)
+    verification = _track_healthy_since(verification, observation, view.now)
+    helped = verification.well_since is not None and view.now - verification.well_since >= _MIN_HEALTHY_TIME
     verdict = judge(plan.verification, observation, started_at=started, now=view.now, helped=helped)
     if verdict.result is None:
         settled = view.now >= started + timedelta(seconds=plan.verification.settle_seconds)
-        return _show(draft, measured, observation, settled).done(verdict.again_seconds)
+        return _record_progress(draft, verification, observation, settled).done(verdict.again_seconds)
     checks = list(observation.checks)
     relapse = verdict.result is CheckResult.FAIL and helped and observation.ill_with_the_change
-    if unproven := _unproven(plan, observation, verdict, relapse):
-        verdict = Verdict(CheckResult.INCONCLUSIVE, unproven)
-    elif relapse or (verdict.result is CheckResult.PASS and not _hands_over(plan)):
-        if not is_asked(measured):
-            return _ask(view, draft, measured, checks)
-        seen = _seen_after(view, measured.attempt_id)
-        if seen is None and not view.overdue:
-            return draft.done(view.until_deadline(_LOOK_SECONDS))
-        cause = cause_check(plan, seen, LEAST)  # what is enough to act on is enough to doubt
+    if inconclusive_reason := _explain_inconclusive(plan, observation, verdict, relapse):
+        verdict = Verdict(CheckResult.INCONCLUSIVE, inconclusive_reason)
+    elif relapse or (verdict.result is CheckResult.PASS and not _has_escalation(plan)):
+        if not is_asked(verification):
+            return _ask(view, draft, verification, checks)
+        diagnosis = _find_follow_up_diagnosis(view, verification.attempt_id)
+        if diagnosis is None and not view.overdue:
+            return draft.done(view.until_deadline(_POLL_SECONDS))
+        cause = cause_check(plan, diagnosis, LEAST)  # The confidence needed to act is also enough to fail the check.
         checks.append(cause)
         if not relapse and cause.result is CheckResult.PASS and plan.blast_radius and plan.blast_radius.untested_config:
             cause = check_new_pods_start(plan.blast_radius.untested_config, observation.has_new_ready_pod)
             checks.append(cause)
         if relapse:
-            verdict = _of_relapse(plan, seen, cause, verdict)
+            verdict = _evaluate_relapse(plan, diagnosis, cause, verdict)
         elif cause.result is not CheckResult.PASS:
             verdict = Verdict(cause.result, f"{cause.name}: {cause.message}")
             if cause.result is CheckResult.FAIL:
-                return _only_hidden(_record(draft, measured, checks, verdict), cause)
-    return _end(view, _record(draft, measured, checks, verdict), verdict)
+                return _escalate_remaining_cause(_record_verdict(draft, verification, checks, verdict), cause)
+    return _apply_verdict(view, _record_verdict(draft, verification, checks, verdict), verdict)
 
 
-def _with_wellness(measured: Verification, observation: Observation, now: datetime) -> Verification:
-    """With the time at which the workload became well, unless that was over at once."""
-    health, since = observation.result(WORKLOAD_HEALTHY), measured.well_since
+def _track_healthy_since(verification: Verification, observation: Observation, now: datetime) -> Verification:
+    """Record when the workload became healthy, and clear that time if it fails again soon afterwards."""
+    health, since = observation.result(WORKLOAD_HEALTHY), verification.well_since
     if since is None and health is CheckResult.PASS and not observation.scaled_to_zero:
         since = now
-    elif since is not None and health is CheckResult.FAIL and now - since < _WELL:
+    elif since is not None and health is CheckResult.FAIL and now - since < _MIN_HEALTHY_TIME:
         since = None
-    return measured.model_copy(update={"well_since": since})
+    return verification.model_copy(update={"well_since": since})
 
 
-def _unproven(plan: Plan, observation: Observation, verdict: Verdict, relapse: bool) -> str:
-    """Why the verdict says nothing about the change; empty where it does."""
+def _explain_inconclusive(plan: Plan, observation: Observation, verdict: Verdict, relapse: bool) -> str:
+    """Return why the verdict cannot be attributed to the change, or an empty string if it can."""
     scales = any(step.action is ActionName.SCALE_WORKLOAD for step in plan.steps)
     if verdict.result is CheckResult.PASS and observation.scaled_to_zero and not scales:
-        return "it was scaled to zero, and only its next pod can tell"
+        return "the workload was scaled to zero, so its health is unknown until a pod starts"
     if observation.course is Course.BLOCKED and observation.ill_with_the_change:
         return verdict.message
     if relapse and observation.released_by:
-        return f"it was well until {observation.released_by} changed its pods, and now {verdict.message}"
+        return f"the workload was healthy until {observation.released_by} changed its pod template ({verdict.message})"
     if observation.fails_only(CHANGE_IN_PLACE) and sum(step.verb is Verb.PATCH for step in plan.steps) > 1:
-        return f"{verdict.message}; its pods are well, but the next one to start meets that"
+        return f"{verdict.message}; the running pods are healthy, but new pods may fail"
     return ""
 
 
-def _of_relapse(plan: Plan, seen: Diagnosis | None, cause: Check, failed: Verdict) -> Verdict:
-    """It was well, and is not any more. An undo brings the cause back: that loses nothing only where it is back."""
-    if seen is not None and (found := persisting(plan, seen, LEAST)) is not None and found.cause is plan.cause:
+def _evaluate_relapse(plan: Plan, diagnosis: Diagnosis | None, cause: Check, failed: Verdict) -> Verdict:
+    """Return the verdict for a workload that recovered and then failed again.
+
+    An undo reintroduces the original cause, so the result is Fail only if that cause has already returned.
+    """
+    if (
+        diagnosis is not None
+        and (remaining := persisting(plan, diagnosis, LEAST)) is not None
+        and remaining.cause is plan.cause
+    ):
         return failed
-    now_seen = [h.summary for h in seen.hypotheses[:1] if h.confidence >= LEAST] if seen is not None else []
-    said = "; ".join([cause.message, *(now_seen if cause.result is CheckResult.PASS else [])])
-    return Verdict(CheckResult.INCONCLUSIVE, f"it was well after the change, and now {failed.message}; {said}")
+    new_causes = [h.summary for h in diagnosis.hypotheses[:1] if h.confidence >= LEAST] if diagnosis is not None else []
+    detail = "; ".join([cause.message, *(new_causes if cause.result is CheckResult.PASS else [])])
+    return Verdict(
+        CheckResult.INCONCLUSIVE,
+        f"the workload recovered after the change, then failed again ({failed.message}); {detail}",
+    )
 
 
-def _end(view: View, draft: Draft, verdict: Verdict) -> Transition:
+def _apply_verdict(view: View, draft: Draft, verdict: Verdict) -> Transition:
     if verdict.result is CheckResult.PASS:
         draft.condition(ConditionType.VERIFIED, True, Reason.VERIFIED, verdict.message)
-        # What was measured is said with what it came to.
-        draft.tell(Reason.VERIFIED, "all that is measured is well", event=False)
+        # The outcome's entry lists the individual checks.
+        draft.tell(Reason.VERIFIED, "all verification checks passed", event=False)
         return passed(view, draft, verdict.message)
     if verdict.result is CheckResult.INCONCLUSIVE:
         draft.condition(ConditionType.VERIFIED, None, Reason.VERIFICATION_INCONCLUSIVE, verdict.message)
-        message = f"nobody knows whether it helped: {verdict.message}; the change was left in place"
+        message = (
+            f"the fix could not be verified: {verdict.message}; the change was left in place. Check the target manually"
+        )
         return draft.end(
             Phase.ESCALATED, Outcome.INCONCLUSIVE, Reason.VERIFICATION_INCONCLUSIVE, message, resolved=False
         ).done()
     draft.condition(ConditionType.VERIFIED, False, Reason.VERIFICATION_FAILED, verdict.message)
     if (claim := view.incident.spec.claim) is not None:
-        undo = f"kubectl incident undo {view.incident.metadata.name} takes it back"
-        message = f"it did not help: {verdict.message}. The change was left in place, for {held_by(claim)}; {undo}"
+        undo = f"To revert the change, run kubectl incident undo {view.incident.metadata.name}"
+        message = (
+            f"the fix did not help: {verdict.message}. The change was left in place because {held_by(claim)}. {undo}"
+        )
         return escalate(draft, Reason.VERIFICATION_FAILED, message)
-    # What becomes of the undo is posted, within seconds and at the latest when it is given up.
+    # No Event here: the undo's result or timeout emits one.
     draft.tell(Reason.VERIFICATION_FAILED, verdict.message, event=False)
-    return roll_back(view, draft, f"it did not help: {verdict.message}")
+    return roll_back(view, draft, f"the fix did not help: {verdict.message}")
 
 
-def _overtaken(view: View, draft: Draft, measured: Verification, plan: Plan, observation: Observation) -> Transition:
-    """Somebody went on from what was written: that is neither ours to take back nor our success.
+def _handle_external_change(
+    view: View, draft: Draft, verification: Verification, plan: Plan, observation: Observation
+) -> Transition:
+    """Finish verification after another client overwrote the change, without undoing it or reporting a fix.
 
-    People are called only where it does not get well within the time that a lingering alert has, too.
+    Escalate only if the workload does not recover within two verification windows.
     """
     window = timedelta(seconds=plan.verification.window_seconds)
-    since = view.now - (measured.started_at or view.now)
-    ill = [c for c in observation.checks if c.name != CHANGE_IN_PLACE and c.result is not CheckResult.PASS]
-    if not observation.failed_for_good and (since < window or (ill and since < 2 * window)):
-        return _show(draft, measured, observation, settled=True).done(float(plan.verification.poll_seconds))
+    elapsed = view.now - (verification.started_at or view.now)
+    failing = [c for c in observation.checks if c.name != CHANGE_IN_PLACE and c.result is not CheckResult.PASS]
+    if not observation.failed_for_good and (elapsed < window or (failing and elapsed < 2 * window)):
+        return _record_progress(draft, verification, observation, settled=True).done(
+            float(plan.verification.poll_seconds)
+        )
     verdict = Verdict(CheckResult.INCONCLUSIVE, observation.changed_since)
-    _record(draft, measured, list(observation.checks), verdict)
+    _record_verdict(draft, verification, list(observation.checks), verdict)
     draft.condition(ConditionType.VERIFIED, None, Reason.CHANGED_SINCE, verdict.message)
-    if ill:
-        troubles = "; ".join(f"{check.name}: {check.message}" for check in ill)
-        message = f"{verdict.message}, and it is left alone, but not well: {troubles}"
+    if failing:
+        failures = "; ".join(f"{check.name}: {check.message}" for check in failing)
+        message = (
+            f"the target is still unhealthy ({failures}). The fix was not undone because {verdict.message}. Review "
+            "that change"
+        )
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CHANGED_SINCE, message, resolved=False).done()
-    message = f"{verdict.message}, and all that is measured is well: there is nothing left to do"
+    message = f"{verdict.message}, and all checks pass; no action is needed"
     return draft.end(Phase.CLOSED, Outcome.INCONCLUSIVE, Reason.CHANGED_SINCE, message, resolved=False).done()
 
 
-def _only_hidden(draft: Draft, cause: Check) -> Transition:
-    """The change helped and stays; what made it necessary is there still, and people have to know."""
+def _escalate_remaining_cause(draft: Draft, cause: Check) -> Transition:
+    """Escalate when the change removed the symptom but not the cause. The change remains applied."""
     message = f"the symptom is gone for now; the change was left in place. {cause.message}"
     draft.condition(ConditionType.VERIFIED, False, Reason.CAUSE_REMAINS, cause.message)
     return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CAUSE_REMAINS, message, resolved=False).done()
 
 
-def _record(draft: Draft, measured: Verification, checks: list[Check], verdict: Verdict) -> Draft:
-    found = {"result": verdict.result, "checks": checks[:16], "message": verdict.message[:1024]}
-    return draft.set(verification=measured.model_copy(update=found))
+def _record_verdict(draft: Draft, verification: Verification, checks: list[Check], verdict: Verdict) -> Draft:
+    update = {"result": verdict.result, "checks": checks[:16], "message": verdict.message[:1024]}
+    return draft.set(verification=verification.model_copy(update=update))
 
 
-def _show(draft: Draft, measured: Verification, observation: Observation, settled: bool) -> Draft:
-    """For who looks meanwhile: written when the health turns, and not for what every rollout goes through."""
-    health, known = observation.result(WORKLOAD_HEALTHY), Observation((*measured.checks,)).result(WORKLOAD_HEALTHY)
-    if health not in (None, known) and (settled or health is CheckResult.PASS):
-        measured = measured.model_copy(update={"checks": list(observation.checks)[:16]})
-    return draft if measured == draft.incident.status.verification else draft.set(verification=measured)
+def _record_progress(draft: Draft, verification: Verification, observation: Observation, settled: bool) -> Draft:
+    """Store interim checks when the health result changes, ignoring failures during the settling time."""
+    health, recorded = (
+        observation.result(WORKLOAD_HEALTHY),
+        Observation((*verification.checks,)).result(WORKLOAD_HEALTHY),
+    )
+    if health not in (None, recorded) and (settled or health is CheckResult.PASS):
+        verification = verification.model_copy(update={"checks": list(observation.checks)[:16]})
+    return draft if verification == draft.incident.status.verification else draft.set(verification=verification)
 
 
-def _ask(view: View, draft: Draft, measured: Verification, checks: list[Check]) -> Transition:
-    """What does diagnosis see now? It may have to start on another node first."""
-    patience = view.settings.diagnosis_seconds + view.settings.start_seconds
-    draft.set(verification=measured.model_copy(update={"checks": [*checks[:15], ASKED]}), deadline=view.after(patience))
-    return draft.done(_LOOK_SECONDS)
+def _ask(view: View, draft: Draft, verification: Verification, checks: list[Check]) -> Transition:
+    """Request a follow-up diagnosis, allowing time for the agent to be rescheduled."""
+    timeout = view.settings.diagnosis_seconds + view.settings.start_seconds
+    draft.set(
+        verification=verification.model_copy(update={"checks": [*checks[:15], ASKED]}), deadline=view.after(timeout)
+    )
+    return draft.done(_POLL_SECONDS)
 
 
-def _seen_after(view: View, attempt_id: str) -> Diagnosis | None:
+def _find_follow_up_diagnosis(view: View, attempt_id: str) -> Diagnosis | None:
     bodies = (statement.body for statement in view.statements.values())
     return next((body for body in bodies if isinstance(body, Diagnosis) and body.after == attempt_id), None)
 
 
-def _hands_over(plan: Plan) -> bool:
-    """Whether people get it in any case: the plan contains, and does not mend."""
+def _has_escalation(plan: Plan) -> bool:
+    """Return True if the plan only contains the problem and ends with an escalation."""
     return any(step.action is ActionName.ESCALATE for step in plan.steps)

@@ -1,4 +1,4 @@
-"""Phases Voting and AwaitingApproval: from a plan to the right to carry it out."""
+"""Phases Voting and AwaitingApproval, which authorise a plan for execution."""
 
 from __future__ import annotations
 
@@ -37,11 +37,14 @@ from incident_commander.planning.policy import needs_approval
 
 
 def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
-    """Fix the membership and ask for votes on one plan."""
+    """Open a voting round on one plan, with a fixed membership."""
     rules = _rules(view)
     members = members_of(view.agents, view.now)
     if len(members) < MIN_MEMBERS:
-        message = f"{len(members)} agents have a valid key, {MIN_MEMBERS} are needed for a quorum"
+        message = (
+            f"cannot vote on the fix: {len(members)} agents have a valid key, {MIN_MEMBERS} are needed for a quorum; "
+            "run kubectl incident doctor"
+        )
         draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.TOO_FEW_AGENTS, message)
         return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.TOO_FEW_AGENTS, message, resolved=False).done()
     before = view.incident.status.consensus
@@ -66,39 +69,39 @@ def open_round(view: View, draft: Draft, plan: Plan) -> Transition:
         policy=view.policy.metadata.name[:256] if view.policy else "",
         message=f"round {consensus.round}: {plan.summary}"[:1024],
     )
-    asked = f"round {consensus.round}: {consensus.quorum} of {len(members)} must agree"
-    draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.ROUND_OPENED, asked)
-    draft.tell(Reason.ROUND_OPENED, asked, event=False)
+    round_message = f"round {consensus.round}: {consensus.quorum} of {len(members)} must agree"
+    draft.condition(ConditionType.CONSENSUS_REACHED, False, Reason.ROUND_OPENED, round_message)
+    draft.tell(Reason.ROUND_OPENED, round_message, event=False)
     return draft.done(float(rules.round_seconds))
 
 
 def votes_of(incident: Incident, agents: Iterable[str]) -> dict[str, str]:
-    """What stands in the annotations of these agents, unread."""
-    found = ((agent, incident.metadata.annotations.get(vote_annotation(agent))) for agent in agents)
-    return {agent: envelope for agent, envelope in found if envelope is not None}
+    """Return the agents' unverified vote envelopes from the Incident's annotations."""
+    envelopes = ((agent, incident.metadata.annotations.get(vote_annotation(agent))) for agent in agents)
+    return {agent: envelope for agent, envelope in envelopes if envelope is not None}
 
 
 def undecidable(incident: Incident) -> bool:
-    """Whether too few have voted for the round to be certified, or rejected by a majority that blocks it."""
+    """Return True if too few members have voted to either certify or block the plan."""
     consensus = incident.status.consensus
     voted = votes_of(incident, (member.agent for member in consensus.members))
-    spoken = voted.keys() | {member.agent for member in consensus.members if member.quarantined}
-    return len(spoken) < min(consensus.quorum, len(consensus.members) - consensus.quorum + 1)
+    accounted_for = voted.keys() | {member.agent for member in consensus.members if member.quarantined}
+    return len(accounted_for) < min(consensus.quorum, len(consensus.members) - consensus.quorum + 1)
 
 
 def count(view: View) -> Transition:
-    """Voting: verify what stands in the annotations, and decide when it is decided."""
+    """Verify and count the votes, and close the round once it is decided or overdue."""
     status = view.incident.status
     consensus = status.consensus
     draft = Draft(view.incident, view.now)
-    votes, invalid = _collect(view, draft)
+    votes, invalid = _collect_votes(view, draft)
     result = tally(votes, consensus.members, consensus.quorum, _rules(view).required_roles)
     waiting = {m.agent for m in consensus.members} - {v.agent for v in votes}
     if result.decision is RoundDecision.CERTIFIED and waiting and not view.overdue:
         settings, latest = view.settings, max(vote.at for vote in votes)
         automatic = view.mode is Mode.AUTO and not needs_approval(view.mode, status.plan)
-        patience = settings.vote_grace_seconds if automatic else settings.unhurried_grace_seconds
-        grace = (latest + timedelta(seconds=patience) - view.now).total_seconds()
+        grace_seconds = settings.vote_grace_seconds if automatic else settings.unhurried_grace_seconds
+        grace = (latest + timedelta(seconds=grace_seconds) - view.now).total_seconds()
         if grace > 0:
             return draft.done(min(grace, view.until_deadline()))
     if result.decision is RoundDecision.OPEN and not view.overdue:
@@ -119,12 +122,12 @@ def count(view: View) -> Transition:
             draft.suspicions.append(suspicion)
             draft.tell(Reason.STATEMENT_REFUSED, suspicion.message, warning=True)
     if result.decision is RoundDecision.CERTIFIED and status.plan is not None:
-        return _certified(view, draft, status.plan, votes, result)
-    return _not_certified(view, draft, votes, result)
+        return _certify_plan(view, draft, status.plan, votes, result)
+    return _handle_failed_round(view, draft, votes, result)
 
 
-def _collect(view: View, draft: Draft) -> tuple[list[RecordedVote], list[tuple[str, str, str]]]:
-    """Valid votes of this round, one an agent; two different ones are equivocation and count for nothing."""
+def _collect_votes(view: View, draft: Draft) -> tuple[list[RecordedVote], list[tuple[str, str, str]]]:
+    """Return the round's valid and invalid votes, and quarantine agents with a proven offence."""
     consensus = view.incident.status.consensus
     votes: list[RecordedVote] = []
     invalid: list[tuple[str, str, str]] = []
@@ -152,7 +155,7 @@ def _collect(view: View, draft: Draft) -> tuple[list[RecordedVote], list[tuple[s
 
 
 def offence_in(view: View, agent: str, envelope: str) -> Quarantine | None:
-    """Provable Byzantine behaviour in a vote: two faces in one round, or evidence that the API refutes."""
+    """Return a Quarantine if the vote conflicts with an earlier one or cites evidence that the API refutes."""
     for earlier in view.earlier_votes.get(agent, ()):
         proof = equivocation(earlier, envelope, view.agents, view.now)
         if proof is not None:
@@ -160,7 +163,7 @@ def offence_in(view: View, agent: str, envelope: str) -> Quarantine | None:
     return contradicted(envelope, view.cited, view.agents, view.now)
 
 
-def _certified(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], result: Tally) -> Transition:
+def _certify_plan(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], result: Tally) -> Transition:
     status = view.incident.status
     proof = certificate.issue(
         view.incident.metadata.uid,
@@ -187,11 +190,11 @@ def _certified(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], 
             phase=Phase.AWAITING_APPROVAL,
             deadline=deadline,
             approval=ApprovalState(required=True, plan_digest=plan.digest, expires_at=deadline),
-            message=f"waiting for a person to approve {plan.digest[:19]}…: {plan.summary}"[:1024],
+            message=f"waiting for approval of plan {plan.digest[:19]}…: {plan.summary}"[:1024],
         )
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_REQUIRED, plan.approval_reason or plan.summary)
         draft.tell(
-            Reason.APPROVAL_REQUIRED, f"approve or reject until {deadline:%H:%M:%S} UTC ({message}): {plan.summary}"
+            Reason.APPROVAL_REQUIRED, f"approve or reject by {deadline:%H:%M:%S} UTC ({message}): {plan.summary}"
         )
         return draft.done(min(float(seconds), view.settings.look_seconds))
     if view.mode is Mode.AUTO:
@@ -200,22 +203,22 @@ def _certified(view: View, draft: Draft, plan: Plan, votes: list[RecordedVote], 
 
 
 def _recommend(view: View, draft: Draft, plan: Plan) -> Transition:
-    none = "no policy matches" if view.incident.spec.target_ref else "no policy rules what has no target"
-    why = "the policy's mode is Observe" if view.policy else f"{none}, so only a recommendation is made"
-    end = (Phase.CLOSED, Outcome.RECOMMENDED, Reason.RECOMMENDED, f"{why}: {plan.summary}")
+    no_policy = "no policy matches" if view.incident.spec.target_ref else "no policy applies without a target"
+    reason = "the policy's mode is Observe" if view.policy else f"{no_policy}, so only a recommendation is made"
+    end = (Phase.CLOSED, Outcome.RECOMMENDED, Reason.RECOMMENDED, f"{reason}: {plan.summary}")
     return draft.end(*end, resolved=False).done()
 
 
-def _not_certified(view: View, draft: Draft, votes: list[RecordedVote], result: Tally) -> Transition:
+def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], result: Tally) -> Transition:
     consensus = view.incident.status.consensus
     rejected = result.decision is RoundDecision.REJECTED
     against = [f"{v.role} ({v.reason})" for v in votes if v.decision is not Decision.APPROVE]
-    # The same runbook may be planned anew where its plan is out of date, or came at the wrong time.
+    # A Runbook may be planned again if its plan was stale or temporarily blocked.
     stale = any(v.reason == Reason.PLAN_STALE or v.reason in PASSING for v in votes if v.decision is Decision.REJECT)
     decision = RoundDecision.STALE if stale else RoundDecision.REJECTED if rejected else RoundDecision.EXPIRED
-    detail = f"; not for it: {', '.join(against)}" if against else ""
+    detail = f"; not approved by: {', '.join(against)}" if against else ""
     message = f"round {consensus.round}: {result.message}{detail}"
-    closed = _closed(view, decision, message, result.approvals, result.rejections)
+    closed = _close_round(view, decision, message, result.approvals, result.rejections)
     closed = closed.model_copy(update={"votes": votes})
     draft.set(consensus=closed)
     reason = Reason.PLAN_STALE if stale else Reason.QUORUM_REJECTED if rejected else Reason.QUORUM_NOT_REACHED
@@ -224,8 +227,8 @@ def _not_certified(view: View, draft: Draft, votes: list[RecordedVote], result: 
     return ask_again(view, draft, reason, message)
 
 
-def _closed(view: View, decision: RoundDecision, message: str, approvals: int, rejections: int) -> Consensus:
-    """The round as it ended without being carried out, which its history tells, too."""
+def _close_round(view: View, decision: RoundDecision, message: str, approvals: int, rejections: int) -> Consensus:
+    """Close a round whose plan will not be executed, and append it to the history."""
     status = view.incident.status
     consensus = status.consensus
     past = PastRound(
@@ -242,73 +245,81 @@ def _closed(view: View, decision: RoundDecision, message: str, approvals: int, r
 
 
 def await_approval(view: View) -> Transition:
-    """AwaitingApproval: only a decision about exactly this plan counts; none in time means no action."""
+    """Wait for a user's decision on this exact plan. If the approval request expires, nothing is changed."""
     incident, status = view.incident, view.incident.status
     draft = Draft(incident, view.now)
     approval = incident.spec.approval
     digest = status.plan.digest if status.plan else ""
     decided = approval if approval is not None and approval.plan_digest == digest else None
     if view.overdue and (decided is None or decided.decision == "Approve"):
-        late = f"the approval by {decided.approver} was not seen" if decided is not None else "nobody decided"
-        message = f"{late} in time; nothing was done"
+        problem = (
+            f"the approval by {decided.approver} was not processed"
+            if decided is not None
+            else "the plan was not approved"
+        )
+        message = f"{problem} in time; nothing was changed. Review the plan and apply it manually if it is still needed"
         draft.condition(ConditionType.APPROVED, False, Reason.APPROVAL_EXPIRED, message)
         return draft.end(Phase.ESCALATED, Outcome.EXPIRED, Reason.APPROVAL_EXPIRED, message, resolved=False).done()
     if status.plan is not None and view.mode is Mode.OBSERVE:
-        return _recommend(view, draft, status.plan)  # a stricter policy binds at once; the executor would refuse, too
-    if stale := view.stale or _forbidden(view):
-        return _plan_anew(view, draft, stale)
+        return _recommend(view, draft, status.plan)  # A stricter policy applies immediately.
+    if stale := view.stale or _find_policy_conflict(view):
+        return _replan(view, draft, stale)
     if approval is None or approval.plan_digest != digest:
         return draft.done(view.until_deadline(view.settings.look_seconds))
     if status.approval is not None:
         draft.set(approval=status.approval.model_copy(update={"decided_by": approval.approver}))
-    said = f": {approval.reason}" if approval.reason else ""
+    comment = f": {approval.reason}" if approval.reason else ""
     if approval.decision == "Reject":
-        message = f"{approval.approver} rejected the plan{said}"
+        message = f"{approval.approver} rejected the plan{comment}"
         draft.condition(ConditionType.APPROVED, False, Reason.REJECTED, message)
         return draft.end(Phase.CLOSED, Outcome.REJECTED, Reason.REJECTED, message, resolved=False).done()
-    return execute(view, draft, Reason.APPROVED, f"{approval.approver} approved the plan{said}")
+    return execute(view, draft, Reason.APPROVED, f"{approval.approver} approved the plan{comment}")
 
 
 def put_aside(view: View, message: str) -> Consensus:
-    """The round as it stands, without its certificate: nobody turned the plan down, and it is not carried out."""
+    """Close the round as Outdated and drop its certificate, without treating the plan as rejected."""
     decisions = [vote.decision for vote in view.incident.status.consensus.votes]
     approvals, rejections = decisions.count(Decision.APPROVE), decisions.count(Decision.REJECT)
-    closed = _closed(view, RoundDecision.OUTDATED, message, approvals, rejections)
+    closed = _close_round(view, RoundDecision.OUTDATED, message, approvals, rejections)
     return closed.model_copy(update={"certificate": None})
 
 
-def _forbidden(view: View) -> str:
-    """What the present policy does not allow of the plan that waits, to the Incident's own target; empty: nothing."""
+def _find_policy_conflict(view: View) -> str:
+    """Return why the current policy no longer allows the pending plan on the Incident's target, or an empty string."""
     policy, plan, target = view.policy, view.incident.status.plan, view.incident.spec.target_ref
     if policy is None or plan is None:
         return ""
-    own = (step.action for step in plan.steps if step.verb is not Verb.NONE and str(step.target) == str(target))
-    action = next((action for action in own if action not in policy.spec.actions), None)
-    name, sure = f"RemediationPolicy {policy.metadata.name}", view.incident.status.confidence
+    actions = (step.action for step in plan.steps if step.verb is not Verb.NONE and str(step.target) == str(target))
+    action = next((action for action in actions if action not in policy.spec.actions), None)
+    name, confidence = f"RemediationPolicy {policy.metadata.name}", view.incident.status.confidence
     if action is not None:
-        return f"{name} does not allow {action} any more"
+        return f"{name} no longer allows {action}"
     if str(plan.object) != str(target):
         return ""
-    unsure = f"{name} wants the cause to be {policy.spec.min_confidence} % sure now, and it was {sure} %"
-    planned_since = any(past.message == unsure for past in view.incident.status.consensus.history)
-    if sure is not None and sure < policy.spec.min_confidence and not planned_since:
-        return unsure
-    wanted, planned = policy.spec.verification, plan.verification
-    if (wanted.window_seconds or 0) > planned.window_seconds or any(one not in planned.promql for one in wanted.promql):
-        return f"{name} wants more to be measured now"
+    low_confidence = (
+        f"{name} now requires {policy.spec.min_confidence}% confidence, but the diagnosis has {confidence}%"
+    )
+    planned_since = any(past.message == low_confidence for past in view.incident.status.consensus.history)
+    if confidence is not None and confidence < policy.spec.min_confidence and not planned_since:
+        return low_confidence
+    required, planned = policy.spec.verification, plan.verification
+    if (required.window_seconds or 0) > planned.window_seconds or any(
+        check not in planned.promql for check in required.promql
+    ):
+        return f"{name} now requires stricter verification"
     return ""
 
 
-def _plan_anew(view: View, draft: Draft, stale: str) -> Transition:
-    """What waits for a yes is out of date: it would be refused then, so the yes is asked for what fits."""
+def _replan(view: View, draft: Draft, stale: str) -> Transition:
+    """Discard a plan that went stale while awaiting approval, and request a new one."""
     draft.set(consensus=put_aside(view, stale), approval=None)
     draft.condition(ConditionType.APPROVED, False, Reason.PLAN_STALE, stale)
-    draft.tell(Reason.PLAN_STALE, f"{stale}; a new plan is asked for", warning=True)
+    draft.tell(Reason.PLAN_STALE, f"{stale}; requesting a new plan", warning=True)
     return ask_again(view, draft, Reason.PLAN_STALE, stale)
 
 
 def execute(view: View, draft: Draft, reason: Reason, message: str) -> Transition:
-    """Hand over to the executor."""
+    """Mark the plan as approved and move to Executing."""
     draft.condition(ConditionType.APPROVED, True, reason, message)
     draft.set(phase=Phase.EXECUTING, deadline=view.after(view.settings.execution_seconds), message=message[:1024])
     draft.tell(reason, message)
