@@ -36,7 +36,7 @@ async def ask_to_undo(run: Run) -> None:
 
 
 def says_why(incidents: list[Incident]) -> bool:
-    return any("UndoneByPerson" in i.status.model_dump_json() or "took back" in i.status.message for i in incidents)
+    return any("UndoneByPerson" in i.status.model_dump_json() or "undid the" in i.status.message for i in incidents)
 
 
 async def test_an_undo_that_was_asked_for_until_the_person_allows_it_again() -> None:

@@ -91,7 +91,7 @@ async def test_a_freeze_window_that_lasts_ends_as_a_recommendation_that_says_unt
     assert run.workload_writes() == []
     assert (status.outcome, status.consensus.round) == (Outcome.RECOMMENDED, 0)
     until = f"{EPOCH + timedelta(hours=48):%Y-%m-%d %H:%M} UTC"
-    assert f"freeze window release-night is on until {until}" in status.message
+    assert f"freeze window release-night is active until {until}" in status.message
     asked = find_condition(status.conditions, ConditionType.CONSENSUS_REACHED)
     assert asked is not None
     assert asked.reason == "FreezeWindow"

@@ -87,7 +87,7 @@ async def test_a_healthy_workload_that_a_person_asks_about_needs_nobody() -> Non
     world.apply(INCIDENT, service.namespace, body)
     status = (await settled(system)).status
     assert (status.phase, status.outcome) == (Phase.CLOSED, Outcome.SELF_HEALED), status.message
-    assert status.message.endswith("there is nothing to do")
+    assert status.message.endswith("no action is needed")
     assert (status.mode, status.policy) == ("Approve", "rehearsal")
 
 

@@ -124,7 +124,7 @@ class Shop:
         (Shop.end_a_container, 240, Outcome.REMEDIATED, "4 of 4"),
         (Shop.lose_node, 400, Outcome.REMEDIATED, "4 of 4"),
         (Shop.scale_beyond_room, 200, Outcome.INCONCLUSIVE, "no sign of CrashAfterRollout since the change; pod "),
-        (Shop.release_badly, 200, Outcome.INCONCLUSIVE, "it was well until kubectl-edit at "),
+        (Shop.release_badly, 200, Outcome.INCONCLUSIVE, "was healthy until kubectl-edit at "),
         (Shop.scale_to_zero, 20, Outcome.INCONCLUSIVE, "scaled to zero"),
     ],
     ids=lambda value: getattr(value, "__name__", ""),
@@ -150,7 +150,7 @@ async def test_a_restart_is_not_undone_into_settings_that_a_person_has_broken_ag
     world.set_config(stage.namespace, "settings", {"CURRENCY": "EURO", "REGION": "west"})
     status = (await first_end(system)).status
     assert stage.template() == restarted
-    assert (status.phase, "the next one to start meets that" in status.message) == (Phase.ESCALATED, True)
+    assert (status.phase, "new pods may fail" in status.message) == (Phase.ESCALATED, True)
 
 
 async def test_a_node_that_a_person_uncordons_is_not_cordoned_by_the_next_plan() -> None:
@@ -162,7 +162,7 @@ async def test_a_node_that_a_person_uncordons_is_not_cordoned_by_the_next_plan()
     edit(world, kinds.NODE, None, node, lambda spec: spec.pop("unschedulable"))
     status = (await first_end(system)).status
     assert not dig(world.api.get(kinds.NODE, None, node), "spec", "unschedulable")
-    assert status.message.startswith("somebody had changed it back"), status.message
+    assert status.message.startswith("another client reverted the change"), status.message
     assert "UndoneByPerson" in {plan.reason for plan in status.rejected_plans or ()}
 
 
@@ -181,7 +181,7 @@ async def test_who_has_taken_an_incident_over_is_not_overruled_by_the_next_one()
     await shop.system.engine.run(seconds=1200)
     (other,) = [one for one in shop.system.incidents() if one.spec.claim is None]
     assert not other.status.execution.attempts
-    assert "ann has taken over" in other.status.message
+    assert "ann has claimed" in other.status.message
 
 
 @pytest.mark.parametrize("paused", [True, False])

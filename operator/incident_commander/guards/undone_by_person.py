@@ -51,9 +51,7 @@ def not_undone(given: GuardInput) -> GuardVerdict:
             continue
         is_invalid = annotation and fields.parse_moment(annotation) is None
         warning = f" ({ANNOTATION_ALLOWED_SINCE} is {annotation!r}, which is not a timestamp)" if is_invalid else ""
-        return deny(
-            REASON, f"{description}; remediation is blocked until re-enabled{warning}: {allowing(target)}"
-        )
+        return deny(REASON, f"{description}; remediation is blocked until re-enabled{warning}: {allowing(target)}")
     return allow("NotUndone")
 
 

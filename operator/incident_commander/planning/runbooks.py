@@ -26,16 +26,16 @@ def builtin_runbooks() -> list[Runbook]:
     From the wheel's ``incident_commander/data/runbooks``, or from ``runbooks/`` of a checkout.
     Raises ``ConfigurationError`` when neither is there, ``InvalidPayload`` for a damaged file.
     """
-    return list(_packaged().values())
+    return list(_load_packaged().values())
 
 
 def packaged_runbook(name: str) -> Runbook | None:
     """Return the built-in Runbook with this name, or None."""
-    return _packaged().get(name)
+    return _load_packaged().get(name)
 
 
 @cache
-def _packaged() -> Mapping[str, Runbook]:
+def _load_packaged() -> Mapping[str, Runbook]:
     shipped = importlib.resources.files("incident_commander") / "data" / "runbooks"
     checkout = Path(__file__).resolve().parents[3] / "runbooks"
     folder: Traversable = shipped if shipped.is_dir() else checkout

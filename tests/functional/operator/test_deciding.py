@@ -96,7 +96,7 @@ def test_from_taking_over_to_approving(house: House, prometheus: StubPrometheus,
     asked = case.await_phase("AwaitingApproval")
     assert f"{ANN} claimed" in slack.press("claim", asked)
     held = case.await_phase("Planning")
-    assert held["status"]["message"].startswith(f"{ANN} has taken it over")
+    assert held["status"]["message"].startswith(f"{ANN} has claimed this Incident")
     assert "is released" in slack.press("release", held)
     again = case.await_phase("AwaitingApproval")
     assert "the plan has changed" in slack.press("approve", asked)

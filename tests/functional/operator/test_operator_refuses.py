@@ -46,7 +46,7 @@ def test_in_a_freeze_window_the_plan_is_recommended_and_the_window_named(
     window = {"name": "gala", "from": format_time(now - timedelta(hours=1)), "until": format_time(now + timedelta(9))}
     status = ended_unvoted(Case(house, prometheus, freezeWindows=[window]))
     assert status["outcome"] == "Recommended"
-    assert "freeze window gala is on until" in status["message"]
+    assert "freeze window gala is active until" in status["message"]
     assert status["plan"]["steps"][0]["action"] == "RollbackRollout"
 
 

@@ -107,8 +107,8 @@ class TestFromFiles:
         assert ran.code == 1
         assert "NOT VERIFIED" in ran.out
         assert PLAN.digest in words(ran.out)
-        assert "its content is sha256:" in words(ran.out)
-        assert "not checked: the approvals make the quorum" in words(ran.out)
+        assert "its content hashes to sha256:" in words(ran.out)
+        assert "not checked: the approvals reach the quorum" in words(ran.out)
 
     def test_a_changed_signature_is_found_and_the_envelope_is_named(self, files: Files) -> None:
         path = ("status", "consensus", "certificate", "envelopes", 2)
@@ -121,7 +121,7 @@ class TestFromFiles:
         ran = files.verify()
         assert ran.code == 1
         assert "envelope 2: the signature" in words(ran.out)
-        assert "agent agent-02 does not fit the payload" in words(ran.out)
+        assert "agent agent-02 does not match the payload" in words(ran.out)
 
     @pytest.mark.parametrize(
         ("path", "to", "said"),
@@ -134,18 +134,22 @@ class TestFromFiles:
             (
                 ("status", "consensus", "votes", 1, "decision"),
                 "Reject",
-                "decision of the vote of agent-01 reads Reject",
+                "decision of the vote of agent-01 is Reject",
             ),
             (("status", "consensus", "votes", 1, "reason"), "x", "reason of the vote of agent-01"),
-            (("metadata", "name"), "other", "this one reads shop/other, agent agent-00 signed shop/web-crash"),
-            (("metadata", "namespace"), "bank", "this one reads bank/web-crash"),
-            (("spec", "targetRef", "name"), "bank", "it reads apps/v1 Deployment/shop/bank"),
+            (("metadata", "name"), "other", "the Incident is shop/other, but agent agent-00 signed shop/web-crash"),
+            (("metadata", "namespace"), "bank", "the Incident is bank/web-crash"),
+            (("spec", "targetRef", "name"), "bank", "the target is apps/v1 Deployment/shop/bank"),
             (("spec", "targetRef", "uid"), "u-2", "agent agent-00 signed apps/v1 Deployment/shop/web"),
-            (("spec", "targetRef", "apiVersion"), "example.com/v1", "it reads example.com/v1 Deployment/shop/web"),
-            (("spec", "targetRef"), None, "it reads nothing, agent agent-00 signed apps/v1 Deployment/shop/web"),
-            (("status", "consensus", "round"), 3, "round of status.consensus differs: 3 there"),
-            (("spec", "approval", "planDigest"), "sha256:" + "0" * 64, "spec.approval says Approve of sha256:000"),
-            (("spec", "approval", "decision"), "Reject", "spec.approval says Reject"),
+            (("spec", "targetRef", "apiVersion"), "example.com/v1", "the target is example.com/v1 Deployment/shop/web"),
+            (
+                ("spec", "targetRef"),
+                None,
+                "the target is nothing, but agent agent-00 signed apps/v1 Deployment/shop/web",
+            ),
+            (("status", "consensus", "round"), 3, "round of status.consensus differs: 3 in the status"),
+            (("spec", "approval", "planDigest"), "sha256:" + "0" * 64, "spec.approval is Approve for plan sha256:000"),
+            (("spec", "approval", "decision"), "Reject", "spec.approval is Reject"),
             (
                 ("status", "execution", "attempts", 0, "steps", 0, "operations", 0, "value"),
                 '"evil:1"',
@@ -155,22 +159,22 @@ class TestFromFiles:
             ((*STEP, "preImage", 0, "value"), '"evil:1"', "preImage of step 'roll-back'"),
             ((*STEP, "undoOperations", 0, "value"), '"evil:1"', "undoOperations of step 'roll-back'"),
             ((*STEP, "undoPossible"), False, "undoPossible of step 'roll-back'"),
-            ((*ATTEMPT, "steps"), [], "has no steps, and its outcome is Applied"),
-            ((*ATTEMPT, "planDigest"), OTHER, f"attempt {done_id} is of round 1 and names plan {OTHER}"),
-            ((*ATTEMPT, "round"), 2, "is of round 2, and the last that was certified is 1"),
-            ((*ATTEMPT, "id"), "1-0123", "is called 1-0123"),
-            ((*ATTEMPT, "outcome"), "Undone", "reads Undone, and its step 'roll-back' reads Applied"),
-            ((*STEP, "outcome"), "Undone", "reads Applied, and its step 'roll-back' reads Undone"),
-            (("status", "execution", "attempts"), [], "the outcome is Remediated, and no attempt"),
-            (("status", "consensus", "decision"), "Rejected", "status.consensus.decision reads Rejected"),
-            (("status", "consensus", "decision"), "Open", "status.consensus.decision reads Open"),
-            (("status", "outcome"), "RolledBack", "the outcome is RolledBack, and no attempt was undone"),
+            ((*ATTEMPT, "steps"), [], "has no steps, but its outcome is Applied"),
+            ((*ATTEMPT, "planDigest"), OTHER, f"attempt {done_id} belongs to round 1 and names plan {OTHER}"),
+            ((*ATTEMPT, "round"), 2, "belongs to round 2, but the last certified round is 1"),
+            ((*ATTEMPT, "id"), "1-0123", "attempt 1-0123 should have the id"),
+            ((*ATTEMPT, "outcome"), "Undone", "is Undone, but its step 'roll-back' is Applied"),
+            ((*STEP, "outcome"), "Undone", "is Applied, but its step 'roll-back' is Undone"),
+            (("status", "execution", "attempts"), [], "the outcome is Remediated, but no attempt"),
+            (("status", "consensus", "decision"), "Rejected", "status.consensus.decision is Rejected"),
+            (("status", "consensus", "decision"), "Open", "status.consensus.decision is Open"),
+            (("status", "outcome"), "RolledBack", "the outcome is RolledBack, but no attempt was undone"),
             (
                 ("status", "verification", "result"),
                 "Fail",
-                "the outcome is Remediated, and what was measured reads Fail",
+                "the outcome is Remediated, but the verification result is Fail",
             ),
-            (("status", "verification", "attemptId"), "1-0123", "status.verification is about attempt 1-0123"),
+            (("status", "verification", "attemptId"), "1-0123", "status.verification refers to attempt 1-0123"),
         ],
         ids=lambda value: ".".join(map(str, value)) if isinstance(value, tuple) else "",
     )
@@ -190,15 +194,15 @@ class TestFromFiles:
         ran = files.verify()
         assert ran.code == 0
         assert "every approval names this Incident's target" not in words(ran.out)
-        assert "do not name spec.targetRef" in words(ran.out)
+        assert "do not sign spec.targetRef" in words(ran.out)
 
     def test_an_added_attempt_with_a_false_digest_is_found(self, files: Files) -> None:
         (first,) = (attempt.to_json() for attempt in done().status.execution.attempts)
         files.change("status", "execution", "attempts", to=[first, copy.deepcopy(first)])
-        assert "two attempts are called" in words(files.verify().out)
+        assert "two attempts have the id" in words(files.verify().out)
         second = {**copy.deepcopy(first), "id": "1-" + OTHER[7:23], "planDigest": OTHER}
         files.change("status", "execution", "attempts", to=[first, second])
-        assert f"is of round 1 and names plan {OTHER}" in words(files.verify().out)
+        assert f"belongs to round 1 and names plan {OTHER}" in words(files.verify().out)
 
     def test_an_attempt_of_an_earlier_round_is_said_to_be_unchecked(self, files: Files) -> None:
         (first,) = (attempt.to_json() for attempt in later().status.execution.attempts)
@@ -214,10 +218,10 @@ class TestFromFiles:
         files.change("status", "execution", "attempts", to=[earlier, first])
         ran = files.verify()
         assert ran.code == 0
-        assert f"attempt {earlier['id']}: not checked, its plan is not in this record any more" in words(ran.out)
+        assert f"attempt {earlier['id']}: not checked, because its plan is no longer stored" in words(ran.out)
         past = PastRound(round=1, plan_digest=OTHER, decision=RoundDecision.REJECTED, approvals=0, rejections=4)
         files.change("status", "consensus", "history", to=[past.to_json()])
-        assert "is of round 1, which ended as Rejected" in words(files.verify().out)
+        assert "belongs to round 1, which ended as Rejected" in words(files.verify().out)
 
     def test_an_attempt_that_was_refused_before_its_intent_has_no_steps(self, files: Files) -> None:
         files.change("status", "execution", "attempts", 0, "steps", to=[])
@@ -233,12 +237,12 @@ class TestFromFiles:
         files.write(incident(Phase.CLOSED, mode=Mode.OBSERVE.value, outcome=Outcome.RECOMMENDED))
         ran = files.verify()
         assert ran.code == 0
-        assert "the record has no attempt and claims none" in words(ran.out)
+        assert "no attempt is recorded" in words(ran.out)
 
     @pytest.mark.parametrize(
         ("path", "to", "admitted"),
         [
-            (("status", "cause"), "MemoryLeak", "what was diagnosed"),
+            (("status", "cause"), "MemoryLeak", "the diagnosis"),
             (("status", "policy"), "other", "which policy and mode applied"),
             (("status", "verification", "message"), "all is well", "verification"),
             (("spec", "severity"), "Info", "severity"),
@@ -257,7 +261,7 @@ class TestFromFiles:
     def test_a_step_that_was_added_to_what_was_done_is_found(self, files: Files) -> None:
         steps = done().status.execution.attempts[0].steps
         files.change("status", "execution", "attempts", 0, "steps", to=[steps[0].to_json(), steps[0].to_json()])
-        assert "has 2 steps, the plan 1" in words(files.verify().out)
+        assert "has 2 steps, but the plan has 1" in words(files.verify().out)
 
     def test_without_an_approval_a_plan_that_needed_one_was_not_rightly_carried_out(self, files: Files) -> None:
         files.write(incident(Phase.RESOLVED, execution=applied()))
@@ -285,7 +289,7 @@ class TestFromFiles:
         files.write(incident(Phase.ESCALATED, of=plan("web:0"), execution=applied()))
         ran = files.verify()
         assert ran.code == 1
-        assert "status.plan is another plan now" in words(ran.out)
+        assert "status.plan has been replaced by another plan" in words(ran.out)
 
     def undecided(self, phase: Phase = Phase.VOTING, **status: Any) -> Incident:
         consensus = incident().status.consensus.model_copy(update={"certificate": None, "decision": RoundDecision.OPEN})

@@ -63,13 +63,13 @@ class TestActing:
         board.step()
         board.step(now=later(300), observation=HEALTHY)
         board.step(board.seen_after(), now=later(301), observation=HEALTHY)
-        assert board.status.message.endswith("Mend the cause before Deployment/web is released again: it hangs")
+        assert board.status.message.endswith("Fix the cause before Deployment/web is released again: it hangs")
 
     def test_a_cause_that_is_still_there_is_told_to_people_and_what_helped_stays(self) -> None:
         board = self.asked()
         ended = board.step(board.seen_after(90), now=later(301), observation=HEALTHY)
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED)
-        assert "AppNotAnswering is still so: it hangs" in board.status.message
+        assert "AppNotAnswering is still present: it hangs" in board.status.message
         assert [a.reason for a in ended.announcements] == ["CauseRemains"]
         assert find_condition(board.status.conditions, ConditionType.VERIFIED).status == "False"  # type: ignore[union-attr]
 
@@ -289,7 +289,7 @@ class TestActing:
         board = self.executing()
         executed(board, StepOutcome.INTENDED, "", finished_at=None)
         board.step(now=later(600))
-        assert "may or may not" in board.status.message
+        assert "recorded no outcome" in board.status.message
 
     def test_containment_with_an_escalation_is_not_called_resolved(self) -> None:
         board = Board()
@@ -321,7 +321,7 @@ class TestActing:
         executed(board, StepOutcome.UNDO_FAILED, "ChangedSince", message="image is web:3")
         board.step(now=later(401))
         assert (board.status.phase, board.status.outcome) == (Phase.RESOLVED, Outcome.REMEDIATED)
-        assert "the undo was refused, what was done stands: ChangedSince: image is web:3" in board.status.message
+        assert "the undo was refused and the fix remains applied: ChangedSince: image is web:3" in board.status.message
         assert board.step(now=later(402)).status.phase is Phase.RESOLVED, "and it is not tried again"
 
     def test_an_undo_waits_for_an_executor_that_is_away_and_people_are_told_once(self) -> None:

@@ -122,7 +122,7 @@ async def test_it_stays_pending_says_why_and_is_diagnosed_once_its_root_has_ende
 
     board.step(effect=None, now=NOW + timedelta(seconds=30))
     assert board.status.phase == Phase.DIAGNOSING.value
-    assert any("no longer waits for Incident shop/db-1" in entry.message for entry in board.status.timeline)
+    assert any("no longer waiting for Incident shop/db-1" in entry.message for entry in board.status.timeline)
 
 
 async def test_it_does_not_wait_for_ever() -> None:
@@ -132,7 +132,7 @@ async def test_it_does_not_wait_for_ever() -> None:
     assert board.status.phase == Phase.PENDING.value
     board.step(effect=found, now=NOW + LONGEST_WAIT)
     assert board.status.phase == Phase.DIAGNOSING.value
-    assert any("it waited long enough" in entry.message for entry in board.status.timeline)
+    assert any("the wait timed out" in entry.message for entry in board.status.timeline)
 
 
 async def test_another_root_is_told_and_the_wait_goes_on() -> None:

@@ -44,7 +44,7 @@ class TestBeforeAnythingIsDone:
         board.step()
         proposing(board)
         assert (board.status.phase, board.status.plan) == (Phase.PLANNING, shown(a_plan()))
-        assert board.status.message.startswith("ann has taken it over")
+        assert board.status.message.startswith("ann has claimed this Incident")
         assert board.status.timeline[-1].message == "restart web"
         before = board.status
         proposing(board, now=later(7 * 24 * 3600))
@@ -80,7 +80,7 @@ class TestBeforeAnythingIsDone:
         assert (board.status.phase, board.status.consensus.round) == (Phase.VOTING, 2)
         assert "TakenOver" in reasons(board)
         assert "HandedBack" in reasons(board)
-        assert [e.message for e in board.status.timeline if e.reason == "HandedBack"] == ["ann handed it back"]
+        assert [e.message for e in board.status.timeline if e.reason == "HandedBack"] == ["ann released the claim"]
 
     @pytest.mark.parametrize("acted", [False, True])
     def test_it_ends_once_the_person_has_mended_it(self, acted: bool) -> None:
@@ -132,8 +132,8 @@ class TestWhatIsUnderWay:
         board.step(now=later(10), observation=SICK)
         board.step(now=later(3600), observation=SICK)
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED)
-        assert "it did not help" in board.status.message
-        assert "kubectl incident undo inc takes it back" in board.status.message
+        assert "the fix did not help" in board.status.message
+        assert "kubectl incident undo inc" in board.status.message
 
     def test_is_undone_where_a_person_asks_for_it(self) -> None:
         board = self.measured()

@@ -31,7 +31,7 @@ class TestDiagnosing:
         board.step()
         status = board.step(board.diagnosed(), board.proposed(a_plan())).status
         assert (status.phase, status.plan) == (Phase.ESCALATED, None)
-        assert "look at the data source. Seen beside it: it hangs" in status.message
+        assert "check the data source. Possibly related: it hangs" in status.message
 
     def test_whoever_decides_about_the_plan_reads_why_and_the_timeline_says_it_once(self) -> None:
         board = Board()
@@ -62,7 +62,7 @@ class TestDiagnosing:
         board.step(now=later(120))
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED)
         assert "no valid diagnosis within 120 s" in board.status.message
-        assert "diagnosis agent was silent" in board.status.message
+        assert "diagnosis agent did not respond" in board.status.message
 
     def test_a_diagnosis_agent_that_starts_late_is_heard(self) -> None:
         board = Board()

@@ -32,7 +32,7 @@ async def test_an_event_and_a_metric_say_it_once_an_hour() -> None:
         await refused("web", 10)
         await refused("shop", 6)
     said = [event["message"] for event in await cluster.list(EVENT, OPERATOR_NAMESPACE)]
-    rest = "Until the next hour no question is asked that does not fit in. Incidents go on"
+    rest = "Model requests over the limit are skipped until the next hour. Incident handling is not affected"
     assert sorted(said) == [
         f"0 of 9 tokens of this hour are spent, and a question may cost 10 tokens. {rest}",
         f"in namespace shop 0 of 5 tokens of this hour are spent, and a question may cost 6 tokens. {rest}",

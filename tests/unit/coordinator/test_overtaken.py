@@ -64,7 +64,7 @@ class TestOvertaken:
         assert board.step(said, observation=SICK).status.phase is Phase.DIAGNOSING
         board.step(said, observation=HEALTHY)
         assert (board.status.phase, board.status.outcome) == (Phase.CLOSED, Outcome.SELF_HEALED)
-        assert board.status.message == "web: healthy: 3 of 3 ready; there is nothing to do"
+        assert board.status.message == "web: healthy: 3 of 3 ready; no action is needed"
 
     def test_alerts_with_harmless_reasons_call_nobody_and_go_on(self) -> None:
         board = Board()
@@ -77,7 +77,7 @@ class TestOvertaken:
         assert board.step(said.model_copy(update={"generation": 7})).status.phase is Phase.DIAGNOSING
         board.step(said.model_copy(update={"generation": board.incident.metadata.generation}))
         assert (board.status.phase, board.status.outcome) == (Phase.CLOSED, Outcome.SELF_HEALED)
-        assert board.status.message == f"{words}; there is nothing to do"
+        assert board.status.message == f"{words}; no action is needed"
 
     def test_an_escalated_incident_in_which_nothing_was_done_may_still_heal(self) -> None:
         board = Board()
@@ -123,9 +123,11 @@ class TestOvertaken:
         board.status = board.status.model_copy(update={"hypotheses": [found]})
         seen = Observation((*HEALTHY.checks, alert_check(True, "Down is said to fire")))
         board.step(now=later(120), observation=seen, last_look=True)
-        assert (board.status.phase, "whether it is over" in board.status.message) == (Phase.ESCALATED, doubted)
+        assert (board.status.phase, "may have recovered" in board.status.message) == (Phase.ESCALATED, doubted)
 
-    @pytest.mark.parametrize(("cause", "zero", "words"), [("MemoryLeak", False, "leaks"), ("CrashLoop", True, "zero")])
+    @pytest.mark.parametrize(
+        ("cause", "zero", "words"), [("MemoryLeak", False, "leak may recur"), ("CrashLoop", True, "zero")]
+    )
     def test_silence_that_proves_nothing_is_not_called_healed(self, cause: str, zero: bool, words: str) -> None:
         board = Board()
         board.voting()
@@ -172,9 +174,9 @@ class TestOvertaken:
         board.voting()
         board.step(target=TargetState.REPLACED, vote_envelopes=board.ballots(6))
         assert (board.status.phase, board.status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED)
-        assert "replaced by another object of that name" in board.status.message
+        assert "replaced by a new object with the same name" in board.status.message
         assert "nothing was changed" in board.status.message
-        assert "was not diagnosed" in board.status.message
+        assert "check the new object" in board.status.message
 
     def test_another_object_of_its_name_is_nobodys_trouble_once_the_alert_has_resolved(self) -> None:
         board = Board()

@@ -55,22 +55,22 @@ class TestDisabledActions:
     def test_a_policy_of_nothing_else_never_acts(self) -> None:
         status, reason, message = self.said("DeletePod", "Escalate")
         assert (status, reason) == ("False", "ActionsDisabled")
-        assert "never done: DeletePod" in message
+        assert "not enabled in this installation: DeletePod" in message
 
     def test_a_policy_of_others_too_acts_and_says_what_it_never_does(self) -> None:
         status, reason, message = self.said("DeletePod", "RestartRollout")
         assert (status, reason) == ("True", "Acts")
-        assert "never done: DeletePod" in message
+        assert "not enabled in this installation: DeletePod" in message
 
     def test_a_policy_of_others_only_says_nothing_of_it(self) -> None:
-        assert "never done" not in self.said("RestartRollout")[2]
+        assert "not enabled in this installation" not in self.said("RestartRollout")[2]
 
 
 class TestTheQuorum:
     def test_one_that_is_weaker_than_needed_is_said_to_have_no_effect(self) -> None:
         status, reason, message = said(policy(consensus={"minQuorum": 3}))
         assert (status, reason) == ("True", "Acts")
-        assert "spec.consensus.minQuorum 3 has no effect: 6 Agents need 4 equal votes" in message
+        assert "spec.consensus.minQuorum 3 has no effect: 6 Agents need 4 matching votes" in message
 
     @pytest.mark.parametrize("consensus", [{}, {"minQuorum": 4}, {"minQuorum": 6}])
     def test_any_other_is_no_remark(self, consensus: dict[str, Any]) -> None:
@@ -88,7 +88,7 @@ class TestAccepted:
         status, reason, message = said(policy(verification={"promql": [check]}), type_=PolicyConditionType.ACCEPTED)
         assert (status, reason) == ("False", "InvalidValue")
         assert message.startswith("spec.verification.promql[0].query of 'errors': '(' at column 4 is never closed")
-        assert "no fix is ever proven" in message
+        assert "verification will be Inconclusive" in message
 
     @pytest.mark.parametrize("glob", ["[a", "a]", "shop-[ab", "Shop", "shop/*", "a b"])
     def test_a_glob_that_no_namespace_can_match_is_refused(self, glob: str) -> None:

@@ -182,7 +182,7 @@ class TestApproval:
         board, _ = self.waiting()
         board.step(target=TargetState.MISSING)
         assert (board.status.phase, board.status.outcome) == (Phase.CLOSED, Outcome.INCONCLUSIVE)
-        assert board.status.message == "the target was deleted meanwhile; nothing was changed"
+        assert board.status.message == "the target was deleted; nothing was changed"
 
     def test_approval_of_another_plan_is_not_approval(self) -> None:
         board, _ = self.waiting()
@@ -230,7 +230,7 @@ class TestApproval:
         board.policy_values = {"actions": [ActionName.DELETE_POD]}
         board.step()
         assert (board.status.phase, board.status.approval) == (Phase.PLANNING, None)
-        assert "RemediationPolicy shop does not allow RestartRollout any more" in board.status.message
+        assert "RemediationPolicy shop no longer allows RestartRollout" in board.status.message
 
     @pytest.mark.parametrize(
         "stricter",
@@ -255,7 +255,8 @@ class TestApproval:
         assert board.step(now=later(7)).status.phase is Phase.AWAITING_APPROVAL
 
     @pytest.mark.parametrize(
-        ("decision", "words"), [("Approve", "by ann@example.org was not seen in time"), ("Reject", "rejected the plan")]
+        ("decision", "words"),
+        [("Approve", "by ann@example.org was not processed in time"), ("Reject", "rejected the plan")],
     )
     def test_a_decision_that_is_seen_late_is_not_denied(self, decision: str, words: str) -> None:
         board, digest = self.waiting()
@@ -275,7 +276,7 @@ class TestApproval:
             if board.step(stale="it changed again", now=later(number)).status.phase is Phase.PLANNING:
                 board.step(board.proposed(planned_at(4 + number)), now=later(number))
         assert board.status.phase is Phase.ESCALATED
-        assert "16 plans out of date before anybody decided" in board.status.message
+        assert "16 plans became outdated" in board.status.message
 
 
 class TestWhatIsSaidBesideAVote:

@@ -22,7 +22,7 @@ def test_three_of_five_within_the_hour_trip_it_and_the_reason_names_who_took_the
     history.append(past(StepOutcome.UNDONE, uid="c", minutes_ago=1))
     why = should_trip(history, now=NOW, reset_at=None, rule=RULE)
     assert why == (
-        "3 of the last 5 attempts failed or were undone: shop/a (taken back by ann), shop/b (Failed), shop/c (Undone)"
+        "3 of the last 5 attempts failed or were undone: shop/a (undone by ann), shop/b (Failed), shop/c (Undone)"
     )
     assert should_trip(history, now=NOW, reset_at=NOW - timedelta(minutes=40), rule=RULE) is None
 

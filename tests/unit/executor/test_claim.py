@@ -49,7 +49,7 @@ async def test_between_two_writes_the_rest_is_refused_and_the_first_taken_back(l
     attempt = await node.attempt()
     assert node.writes() == written
     assert (attempt.outcome, attempt.reason) == (StepOutcome.FAILED, "PartlyApplied")
-    assert "ann has taken it over" in attempt.message
+    assert "ann has claimed this Incident" in attempt.message
     await node.status(phase=Phase.ROLLING_BACK.value)
     await carry_out(node)
     assert (await node.attempt()).outcome is StepOutcome.UNDONE
@@ -83,7 +83,7 @@ async def test_what_is_done_whole_stays_unless_a_person_asks_to_undo_it() -> Non
     await carry_out(stage)
     attempt = await stage.attempt()
     assert (await stage.template(), attempt.outcome, attempt.reason) == (done, StepOutcome.APPLIED, "NotTakenBack")
-    assert "kubectl incident undo inc takes back what was done" in attempt.message
+    assert "kubectl incident undo inc" in attempt.message
     undo = {"planDigest": plan.digest, "requester": "ann"}
     await stage.world.cluster("ann").patch(
         kinds.INCIDENT, stage.home, stage.inc, {"spec": {"undo": undo}}, patch_type=PatchType.MERGE

@@ -30,7 +30,7 @@ async def test_what_is_about_the_same_object_waits_until_it_is_handed_back() -> 
     assert await executor.reconcile("shop", "inc") == pytest.approx(60, abs=2)
     assert stage.workload_writes() == 0
     (refused,) = [guard for guard in (await stage.incident()).status.execution.guards if not guard.allowed]
-    assert refused.message.startswith("ann has taken over Incident shop/other, which a change of Deployment/shop/web")
+    assert refused.message.startswith("ann has claimed Incident shop/other, which changing Deployment/shop/web")
     executor.claims.saw("MODIFIED", other(stage, uid, claimed=False))
     await stage.settle(60)
     await executor.reconcile("shop", "inc")

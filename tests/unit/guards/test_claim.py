@@ -26,7 +26,7 @@ def test_who_works_on_it_is_named_and_it_is_asked_again() -> None:
     denial = first_denial(judged)
     assert denial is not None
     assert (denial.guard, denial.reason) == ("claim", "TakenOver")
-    assert denial.message.startswith("ann has taken it over")
+    assert denial.message.startswith("ann has claimed this Incident")
     until = waiting_until(judged)
     assert until is not None
     assert until > NOW
@@ -38,5 +38,5 @@ def test_plans_are_made_all_the_same() -> None:
 
 def test_a_fresh_look_refuses_as_well() -> None:
     require_unclaimed(None)
-    with pytest.raises(Refusal, match="ann has taken it over"):
+    with pytest.raises(Refusal, match="ann has claimed this Incident"):
         require_unclaimed(CLAIM)

@@ -11,7 +11,7 @@ RESTART = frozenset({ActionName.RESTART_ROLLOUT})
 def test_a_disabled_action_is_refused_for_good_and_the_message_says_how_to_enable_it() -> None:
     verdict = enabled(scene(disabled_actions=RESTART))
     assert (verdict.allowed, verdict.reason, verdict.retry_at) == (False, "ActionDisabled", None)
-    assert "the fix is: restart" in verdict.message
+    assert "recommended fix: restart" in verdict.message
     assert "actions.RestartRollout=true" in verdict.message
 
 

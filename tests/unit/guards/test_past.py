@@ -100,5 +100,5 @@ def test_one_record_that_is_broken_costs_no_other() -> None:
     text = to_text([past(uid="a"), past(uid="b")], NOW)
     broken = text.replace('"outcome":"Applied"', '"outcome":"Postponed"', 1)
     assert [entry.incident_uid for entry in from_text(broken)] == ["b"]
-    with pytest.raises(ValueError, match="no list"):
+    with pytest.raises(ValueError, match="expected a JSON list"):
         from_text("{}")

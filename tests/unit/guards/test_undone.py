@@ -64,7 +64,7 @@ def test_other_objects_are_no_part_of_it() -> None:
 def test_a_person_allows_it_again_from_a_moment_on(written: str, allowed: bool) -> None:
     verdict = not_undone(scene(target=allowed_since(written), history=[undone()]))
     assert verdict.allowed is allowed
-    assert ("is no time" in verdict.message) is (written in ("yes", "2026-03-04T11:30:00"))
+    assert ("is not a timestamp" in verdict.message) is (written in ("yes", "2026-03-04T11:30:00"))
 
 
 def test_what_was_undone_in_the_second_that_a_person_names_is_allowed_again() -> None:
@@ -99,7 +99,7 @@ class TestChangedBackByHand:
     def test_counts_as_an_undo(self, writer: str) -> None:
         verdict = not_undone(replace(self.again(writer), history=self.history()))
         assert (verdict.allowed, verdict.reason) == (False, "UndoneByPerson")
-        assert f"{writer} at 2026-03-04T11:30:00Z changed back what Incident shop/first had written" in verdict.message
+        assert f"{writer} at 2026-03-04T11:30:00Z reverted the fix of Incident shop/first" in verdict.message
 
     def test_is_allowed_again_as_an_undo_is(self) -> None:
         given = self.again()

@@ -18,11 +18,11 @@ ROOT = Path(__file__).resolve().parents[3]
     ("query", "said"),
     [
         ("sum(up", "'(' at column 4 is never closed"),
-        ("sum(up))", "')' at column 8 closes nothing"),
-        ("rate(x[5m)", "')' at column 10 closes nothing"),
-        ('up{job="api}', "the string that begins at column 8 has no end"),
-        ("up ==", "nothing follows '=' at its end"),
-        ("a and", "nothing follows 'and' at its end"),
+        ("sum(up))", "')' at column 8 has no matching opening bracket"),
+        ("rate(x[5m)", "')' at column 10 has no matching opening bracket"),
+        ('up{job="api}', "unterminated string at column 8"),
+        ("up ==", "ends with the operator '='"),
+        ("a and", "ends with the operator 'and'"),
         ("  # all of it\n", "there is no expression"),
     ],
 )

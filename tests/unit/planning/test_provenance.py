@@ -68,7 +68,7 @@ def test_a_fact_has_one_value_in_all_of_the_plan() -> None:
     )
     plan = changed(plan_of(LIMIT), name="s0", parameters={"container": "web", "memory": "web"})
     require_provenance(incident(), plan, book)
-    assert "no one set of facts" in refused(changed(plan, parameters={"container": "web", "memory": "1Gi"}), book)
+    assert "conflicting values" in refused(changed(plan, parameters={"container": "web", "memory": "1Gi"}), book)
 
 
 def test_what_is_known_without_a_diagnosis_is_not_free() -> None:
@@ -92,7 +92,7 @@ def test_a_step_that_the_runbook_does_not_have_is_refused() -> None:
 
 
 def test_a_runbook_that_was_deleted_or_changed_since_is_said_to_be() -> None:
-    assert "no such Runbook now" in refused(plan_of(LIMIT), None)
+    assert "Runbook does not exist" in refused(plan_of(LIMIT), None)
     newer = runbook("limit", {**RESOURCES, "parameters": {"container": "${facts.container}", "memory": "256Mi"}})
     assert "'256Mi'" in refused(plan_of(LIMIT), newer)
 

@@ -43,7 +43,7 @@ def test_what_others_do_beside_a_step_leaves_it_as_it_is() -> None:
 
 def test_another_value_of_a_field_that_it_changes_makes_it_stale() -> None:
     made = plan()
-    assert "another value" in changed_since(made.steps[0], other_limit())
+    assert "a different value" in changed_since(made.steps[0], other_limit())
     with pytest.raises(Refusal) as refused:
         confirm_step(made, made.steps[0], situation(other_limit()), Bounds())
     assert refused.value.reason == "PlanStale"

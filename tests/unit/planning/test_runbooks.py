@@ -66,9 +66,9 @@ class TestMistakes:
         [
             ("CrashLoop", "CrashLop", r"mine\.yaml: spec\.match\.causes\[0\]: .*CrashLoop"),
             ("RestartRollout", "Reboot", r"spec\.steps\[0\]\.action"),
-            ("actOn: Object", "on: Object", r"spec\.steps\[0\]\.True: is not known"),
-            ("actOn: Object", "act: Object", r"spec\.steps\[0\]\.act: is not known here; known: actOn"),
-            ("  match:", "  priorities: 5\n  match:", r"spec\.priorities: is not known"),
+            ("actOn: Object", "on: Object", r"spec\.steps\[0\]\.True: unknown field"),
+            ("actOn: Object", "act: Object", r"spec\.steps\[0\]\.act: unknown field; valid fields: actOn"),
+            ("  match:", "  priorities: 5\n  match:", r"spec\.priorities: unknown field"),
             ("{name: r, labels", "{labels", r"metadata\.name: a Runbook needs a name"),
             ("kind: Runbook", "kind: Incident", r"kind: "),
             ("spec:", "speck:", r"speck: is not a field"),
@@ -107,7 +107,7 @@ class TestMistakes:
             load_text(GOOD.replace(old, new, 1), "mine.yaml")
 
     def test_something_else_altogether(self) -> None:
-        with pytest.raises(InvalidPayload, match="this is a str"):
+        with pytest.raises(InvalidPayload, match="not a str"):
             load_text("hello", "mine.yaml")
 
     def test_two_of_one_name(self, tmp_path: Path) -> None:

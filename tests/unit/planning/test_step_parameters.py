@@ -24,13 +24,13 @@ def runbook(action: ActionName, /, **parameters: str) -> Runbook:
     [
         (ActionName.SET_RESOURCES, {}, "SetResources needs one of memory, cpu, memoryRequest, cpuRequest"),
         (ActionName.SET_RESOURCES, {"container": "app"}, "SetResources needs one of memory"),
-        (ActionName.SET_RESOURCES, {"cpu": "1", "memmory": "1Gi"}, "no parameter 'memmory'; is it memory?"),
-        (ActionName.RESTART_ROLLOUT, {"zz": "1"}, "RestartRollout has no parameter 'zz'; it knows: none"),
+        (ActionName.SET_RESOURCES, {"cpu": "1", "memmory": "1Gi"}, "no parameter 'memmory'; did you mean memory?"),
+        (ActionName.RESTART_ROLLOUT, {"zz": "1"}, "RestartRollout has no parameter 'zz'; valid parameters: none"),
         (ActionName.SCALE_WORKLOAD, {}, "ScaleWorkload needs the parameter 'replicas'"),
         (ActionName.PATCH_HPA, {"minReplicas": "2"}, "PatchHPA needs the parameter 'maxReplicas'"),
         (ActionName.SET_ENV, {"value": "on"}, "SetEnv needs the parameter 'name' with 'value'"),
         (ActionName.GITOPS_PROPOSAL, {}, "GitOpsProposal needs the parameter 'action'"),
-        (ActionName.GITOPS_PROPOSAL, {"action": "Scale"}, "proposes no action 'Scale'"),
+        (ActionName.GITOPS_PROPOSAL, {"action": "Scale"}, "cannot propose action 'Scale'"),
         (ActionName.GITOPS_PROPOSAL, {"action": "ScaleWorkload"}, "needs the parameter 'replicas'"),
     ],
 )

@@ -99,7 +99,7 @@ def _handle_refusal(view: View, draft: Draft, attempt: Attempt) -> Transition:
         return draft.end(*end, attempt.message, resolved=False).done()
     if attempt.reason in STALE_REASONS:
         return ask_again(view, draft, Reason.PLAN_STALE, message)
-    return escalate(draft, Reason.GUARD_REFUSED, message)
+    return escalate(draft, Reason.GUARD_REFUSED, f"the executor refused the fix. {message}")
 
 
 def target_replaced(view: View, draft: Draft) -> Transition:

@@ -32,7 +32,7 @@ def ask_again(view: View, draft: Draft, reason: Reason, message: str) -> Transit
         used = f"{rounds} of {max_rounds} rounds and {attempts} of {max_attempts} attempts used"
         if outdated:
             used += f", and {outdated} plans became outdated before a decision"
-        return escalate(draft, reason, f"{message}; {used}")
+        return escalate(draft, reason, f"{message}; {used}. Investigate and fix the problem manually")
     tried = tried_runbooks(consensus.history, status.execution.attempts)
     runbook = status.plan.runbook if status.plan else ""
     # Retry the same Runbook only if its plan was outdated or the round had too few votes.

@@ -171,7 +171,7 @@ def _handle_external_change(
 
 def _escalate_remaining_cause(draft: Draft, cause: Check) -> Transition:
     """Escalate when the change removed the symptom but not the cause. The change remains applied."""
-    message = f"the symptom is gone for now; the change was left in place. {cause.message}"
+    message = f"the symptom is gone but may return; the change was left in place. {cause.message}"
     draft.condition(ConditionType.VERIFIED, False, Reason.CAUSE_REMAINS, cause.message)
     return draft.end(Phase.ESCALATED, Outcome.ESCALATED, Reason.CAUSE_REMAINS, message, resolved=False).done()
 

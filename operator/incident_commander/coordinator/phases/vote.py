@@ -216,8 +216,8 @@ def _handle_failed_round(view: View, draft: Draft, votes: list[RecordedVote], re
     # A Runbook may be planned again if its plan was stale or temporarily blocked.
     stale = any(v.reason == Reason.PLAN_STALE or v.reason in PASSING for v in votes if v.decision is Decision.REJECT)
     decision = RoundDecision.STALE if stale else RoundDecision.REJECTED if rejected else RoundDecision.EXPIRED
-    detail = f"; not approved by: {', '.join(against)}" if against else ""
-    message = f"round {consensus.round}: {result.message}{detail}"
+    detail = f"; dissenting: {', '.join(against)}" if against else ""
+    message = f"the agents did not approve the plan in round {consensus.round}: {result.message}{detail}"
     closed = _close_round(view, decision, message, result.approvals, result.rejections)
     closed = closed.model_copy(update={"votes": votes})
     draft.set(consensus=closed)
