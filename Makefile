@@ -45,10 +45,11 @@ test-all test-external: $(STAMP)
 	@installer=$$($(BIN)/python -m tests.programs); trap 'kill -- -$$installer 2> /dev/null || true' EXIT; \
 	$(PYTEST) $(SUITE) --numprocesses=$(EXTERNAL_WORKERS) $(ARGS)
 
-lint: $(STAMP) ## run ruff, mypy --strict and the import contracts
+lint: $(STAMP) ## run ruff, mypy --strict, the import contracts and the docs build
 	@echo "==> ruff" && $(BIN)/ruff check . && $(BIN)/ruff format --check .
 	@echo "==> mypy" && $(BIN)/mypy
 	@echo "==> import contracts" && $(BIN)/lint-imports
+	@echo "==> docs" && $(BIN)/mkdocs build
 
 format: $(STAMP) ## run ruff --fix and ruff format
 	@$(BIN)/ruff check --fix . && $(BIN)/ruff format .
@@ -60,6 +61,9 @@ generate: $(STAMP) dashboards ## regenerate CRDs, reference docs, dashboards, es
 	@$(BIN)/python -m generators.reference
 	@$(BIN)/python -m tests.unit.diagnosis.captured_cases
 	@$(BIN)/python -m generators.picture
+
+docs: $(STAMP) ## build the manual in out/site; broken links are errors
+	@$(BIN)/mkdocs build
 
 picture: $(STAMP) ## regenerate docs/demo.svg for the README
 	@$(BIN)/python -m generators.picture
@@ -133,6 +137,6 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
 
 .PHONY: help venv demo test test-all test-external lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
-.PHONY: generate dashboards picture
+.PHONY: docs generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes

@@ -1,11 +1,13 @@
 # Blocks of commands on the pages that no test of this folder runs, known by their first line: what runs the same
 # (runs: a file of the project), or why nothing can (reason).
 README.md:
-  "make venv && export PATH=$PWD/.venv/bin:$PATH     # install from this checkout; needs Python 3.11 or newer":
+  "make demo    # two incidents on a simulated cluster":
     runs: tests/unit/cli/test_demo.py
-  "incident-commander doctor                      # what is missing, before and after installing":
+  "make image IMAGE=REGISTRY/incident-commander:0.1.0 && docker push REGISTRY/incident-commander:0.1.0":
+    runs: e2e/lifecycle.py
+  "export PATH=$PWD/.venv/bin:$PATH":
     runs: tests/functional/docs/test_first_hour.py
-    reason: a selection of commands that other pages explain, with the blocks there
+    reason: a selection of commands that are tested on their own pages
 charts/incident-commander/README.md:
   "helm install incident-commander charts/incident-commander --namespace incident-commander --create-namespace \\":
     runs: e2e/lifecycle.py
@@ -23,7 +25,7 @@ docs/changes.md:
     runs: tests/functional/resources/test_rbac.py
     reason: the Role is tested there with the accounts that the chart binds it to
 docs/deciding.md:
-  "kubectl incident claim NAME -n NS              # \"mine\"; also from somebody else who has it":
+  "kubectl incident claim NAME -n NS              # also replaces an existing claim":
     runs: tests/unit/cli/test_claiming.py
   "kubectl create secret generic slack -n incident-commander --from-literal=bot=xoxb-... --from-literal=app=xapp-...":
     reason: the tokens are Slack's
@@ -33,7 +35,7 @@ docs/developing.md:
   "make test                 # unit and simulation tests":
     runs: .ci/run
 docs/install.md:
-  "make image IMAGE=REGISTRY/incident-commander:0.1.0     # by Docker; without it, on Debian, by buildah":
+  "make image IMAGE=REGISTRY/incident-commander:0.1.0     # uses Docker, or buildah on Debian":
     runs: e2e/lifecycle.py
     reason: by buildah, from the same Dockerfile; there is no Docker where the maintainers work
   "make venv && export PATH=$PWD/.venv/bin:$PATH":
@@ -54,11 +56,11 @@ docs/language-models.md:
 docs/memory.md:
   "offset=0":
     reason: it needs a PagerDuty account
-  "kubectl incident similar kubepodcrashlooping-5f2c81a90d -n shop # when, what was tried, whether it helped, what is alike":
+  "kubectl incident similar kubepodcrashlooping-5f2c81a90d -n shop # past fixes and their results":
     runs: tests/unit/cli/test_similar.py
-  "incident-commander memory import post-mortems/                      # Markdown, with all folders below":
+  "incident-commander memory import post-mortems/                      # Markdown files, recursively":
     runs: tests/unit/cli/test_memory.py
-  "incident-commander memory delete -n shop                            # all that is about a namespace":
+  "incident-commander memory delete -n shop                            # all records of a namespace":
     runs: tests/unit/cli/test_memory.py
   "incident-commander memory stats":
     runs: tests/unit/cli/test_memory.py
@@ -68,5 +70,5 @@ docs/notifications.md:
 docs/reports.md:
   "kubectl incident report kubepodcrashlooping-5f2c81a90d -n shop > web.md":
     runs: tests/unit/cli/test_report.py
-  "incident-commander report month -o html --out month.html                 # the last month that is over, all namespaces":
+  "incident-commander report month -o html --out month.html                 # previous month, all namespaces":
     runs: tests/unit/cli/test_report.py

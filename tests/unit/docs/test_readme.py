@@ -14,7 +14,7 @@ _MADE = set((ROOT / ".gitignore").read_text().split())
 
 def mapped() -> dict[str, set[str]]:
     """Folders that the map names, by the package that they are in; under "" those of the project."""
-    text = (ROOT / "README.md").read_text().partition("## Map")[2].split("```")[1]
+    text = (ROOT / "README.md").read_text().partition("## Repository layout")[2].split("```")[1]
     found: dict[str, set[str]] = {"": set()}
     package = ""
     for line in text.splitlines()[1:]:

@@ -12,7 +12,7 @@ from generators.reference.refusals import refusals
 from incident_commander.api.reasons import PolicyReason, Reason, VoteReason
 from incident_commander.guards.chain import CHAIN
 
-EXPLAINED = set(re.findall(r"`([A-Z][A-Za-z]+)`", (ROOT / "docs" / "why-nothing-was-done.md").read_text()))
+EXPLAINED = set(re.findall(r"`([A-Z][A-Za-z]+)`", (ROOT / "docs" / "troubleshooting.md").read_text()))
 GOES_ON = {
     *(
         "AlertReceived",

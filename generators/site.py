@@ -1,0 +1,13 @@
+"""MkDocs hook that adapts the pages, which are written for GitHub, to the site."""
+
+from __future__ import annotations
+
+import re
+
+_TAGGED_FENCE = re.compile(r"^( *```\w+) [\w-]+$", re.MULTILINE)
+_SOURCE_LINK = re.compile(r"\[([^\]]+)\]\((?:\.\./)+((?:agents|bench|charts|e2e|tests)/[^)#]*|[^)]+\.yaml)[^)]*\)")
+
+
+def on_page_markdown(markdown: str, **_: object) -> str:
+    """Remove test tags from code fences, and show links to source files as repository paths."""
+    return _SOURCE_LINK.sub(r"\1 (`\2`)", _TAGGED_FENCE.sub(r"\1", markdown))
