@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import hashlib
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
@@ -40,6 +41,7 @@ _OPEN_PLAN_EVENTS = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, R
 """Events for which the votes on the plan are still relevant."""
 _PREFERRED_EVIDENCE = (CitationKind.LOG, CitationKind.EVENT, CitationKind.METRIC, CitationKind.ALERT)
 """The kinds of evidence that are easiest to read, best first. Object fields are the fallback."""
+_REDACTION_MARKER = re.compile(r"\[REDACTED:[^\]]*\]")
 _ATTEMPT_PREFIXES = {
     StepOutcome.APPLIED: "(applied) ",
     StepOutcome.UNDONE: "(applied, then undone) ",
@@ -312,8 +314,8 @@ def _select_evidence(incident: Incident, message: str) -> Iterator[str]:
 
 
 def _is_informative(value: str) -> bool:
-    """Return False for a bare number or timestamp, which means nothing without its field."""
-    return not value.isdigit() and parse_moment(value) is None
+    """Return False for a bare number, timestamp or redaction marker, none of which explains anything."""
+    return not value.isdigit() and parse_moment(value) is None and not _REDACTION_MARKER.fullmatch(value.strip())
 
 
 def _truncate_middle(text: str) -> str:

@@ -138,3 +138,12 @@ def test_a_link_is_filled_in_and_text_of_others_stays_text_in_it(address: str, l
     found = links_of(about.model_copy(update={"status": status}), {"There": address})
     assert found == ((("There", leads_to),) if leads_to else ())
     assert wrong_places("https://x.example/{pod}/{alert}") == ["pod"]
+
+
+def test_evidence_that_is_entirely_redacted_is_omitted() -> None:
+    stored = asked().incident.to_json()
+    values = ("[REDACTED:value]", "login with [REDACTED:password] failed")
+    citations = [Citation(kind=CitationKind.LOG, ref="Pod/shop/web-1", value=value) for value in values]
+    stored["status"]["hypotheses"][0]["evidence"] = [citation.to_json() for citation in citations]
+    (line,) = told(Incident.model_validate(stored), "ApprovalRequired").evidence
+    assert line.startswith(values[1])
