@@ -41,6 +41,7 @@ def _list_involved_objects(incident: Incident) -> set[tuple[str, str]]:
     status = incident.status
     refs = [str(incident.spec.target_ref), status.message, *(entry.message for entry in status.timeline)]
     refs += [str(step.target) for step in (status.plan.steps if status.plan is not None else ())]
+    refs += [plan.message for plan in status.rejected_plans or ()]
     for hypothesis in status.hypotheses:
         refs += [str(hypothesis.object), hypothesis.summary, *(citation.ref for citation in hypothesis.evidence)]
     return set(_OBJECT_REF.findall(" ".join(refs)))
