@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
+import textwrap
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime, timedelta
@@ -35,6 +36,7 @@ from incident_commander.ports import Notice
 from incident_commander.views.blockers import list_blocking_reasons
 
 _MAX_EVIDENCE_LINES, _MAX_CHANGE_LINES, _MAX_TEXT_LENGTH = 2, 3, 160
+_MAX_CAUSE_LENGTH = 280
 _MAX_DIGEST_LINES = 8
 """The number of Incidents listed in a digest."""
 _OPEN_PLAN_EVENTS = (Event.APPROVAL_REQUIRED, Event.RECOMMENDED, Event.ACTING, REMINDER)
@@ -76,6 +78,7 @@ def notice_of(
     plan_text = _describe_plan(incident, plan) if plan is not None and event != Event.OPENED else ""
     open_plan = plan_text if event not in (Event.ENDED, Event.UNDONE, RECOVERED) else ""
     needs_evidence = bool(open_plan) or event == Event.ESCALATED
+    shows_votes = bool(open_plan) and event in _OPEN_PLAN_EVENTS and entry.phase is not Phase.ESCALATED
     notice = Notice(
         event=event,
         namespace=meta.namespace or "",
@@ -97,9 +100,7 @@ def notice_of(
         evidence=tuple(_select_evidence(incident, f"{message} {plan_text}")) if needs_evidence else (),
         changes=tuple(_list_other_changes(plan, plan_text)) if plan is not None and open_plan else (),
         changed=changed,
-        votes=votes_in_words(status.consensus)
-        if open_plan and status.consensus.members and event in _OPEN_PLAN_EVENTS
-        else "",
+        votes=votes_in_words(status.consensus) if shows_votes and status.consensus.members else "",
         impact=_describe_impact(status.impact) or (_describe_readiness(incident) if needs_evidence else "")
         if is_current
         else "",
@@ -180,24 +181,27 @@ def _build_message(incident: Incident, entry: TimelineEntry, message: str) -> st
             message,
         )
     cause = incident.status.hypotheses[0].summary if incident.status.hypotheses else ""
+    if entry.phase is Phase.ESCALATED:
+        return _describe_escalation(entry, cause, message)
     if entry.outcome is Outcome.INCONCLUSIVE or entry.reason == Reason.SHARED_FIX:
         return message
-    if (
-        entry.outcome is not None
-        and entry.outcome not in (Outcome.RECOMMENDED, Outcome.ESCALATED)
-        and entry.phase is not Phase.ESCALATED
-    ):
+    if entry.outcome is not None and entry.outcome not in (Outcome.RECOMMENDED, Outcome.ESCALATED):
         if entry.outcome in (Outcome.SELF_HEALED, Outcome.REJECTED) and _has_written(incident):
             return message
         result = OUTCOMES[entry.outcome].describe(changed=_has_written(incident))
         return " ".join(filter(None, [f"{result}.", cause and f"Cause: {cause}"]))
-    if entry.phase is Phase.ESCALATED:
-        return (
-            f"{message}. Cause: {cause}"
-            if cause and cause not in message and entry.outcome is Outcome.EXPIRED
-            else message
-        )
     return message if entry.phase is None else cause or message
+
+
+def _describe_escalation(entry: TimelineEntry, cause: str, message: str) -> str:
+    """Put the cause before the advice. Rejected Runbooks are left to the detail view."""
+    if entry.reason == Reason.NO_PLAN:
+        message = "No Runbook could be applied."
+    if cause in message:
+        return message
+    if message.partition(" ")[0].isalpha():  # Capitalise a word, but not an object name.
+        message = message[0].upper() + message[1:]
+    return f"Cause: {textwrap.shorten(cause, _MAX_CAUSE_LENGTH, placeholder='…').rstrip('.')}. {message}"
 
 
 def _has_written(incident: Incident) -> bool:

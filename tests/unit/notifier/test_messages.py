@@ -8,6 +8,7 @@ import pytest
 
 from incident_commander.api.incident import Claim, Incident, Outcome, Phase
 from incident_commander.api.policy import Mode
+from incident_commander.api.reasons import Reason
 from incident_commander.api.statement import Citation, CitationKind, Severity
 from incident_commander.notifier.links import links_of, wrong_places
 from incident_commander.notifier.messages import digest_of, notice_of
@@ -48,7 +49,7 @@ def test_a_message_that_comes_late_says_what_was_true_then_and_offers_nothing() 
     board.step(now=NOW + timedelta(days=1))
     question, end = told(board.incident, "ApprovalRequired", place), told(board.incident, "Escalated")
     assert (question.phase, question.outcome, question.decisions) == ("AwaitingApproval", "", ())
-    assert (end.outcome, end.message) == ("Expired", f"{board.status.message}. Cause: it hangs")
+    assert (end.outcome, end.message.lower()) == ("Expired", f"Cause: it hangs. {board.status.message}".lower())
     assert end.decisions == ("Claim", "Snooze")
     assert end.wanted.endswith("request a new one with `kubectl incident trigger Deployment/web -n shop`.")
 
@@ -147,3 +148,23 @@ def test_evidence_that_is_entirely_redacted_is_omitted() -> None:
     stored["status"]["hypotheses"][0]["evidence"] = [citation.to_json() for citation in citations]
     (line,) = told(Incident.model_validate(stored), "ApprovalRequired").evidence
     assert line.startswith(values[1])
+
+
+@pytest.mark.parametrize(
+    ("reason", "message", "expected"),
+    [
+        (Reason.ESCALATION_PLANNED, "Restart it. Not proposed: a: NotOptedIn (x)", "Cause: it hangs. Restart it."),
+        (Reason.ESCALATION_PLANNED, "web-1 needs a restart", "Cause: it hangs. web-1 needs a restart"),
+        (Reason.ESCALATION_PLANNED, "it hangs; restart it", "it hangs; restart it"),
+        (Reason.NO_PLAN, "a: NotOptedIn (x)", "Cause: it hangs. No Runbook could be applied."),
+    ],
+)
+def test_an_escalation_gives_the_cause_first_and_no_details(reason: Reason, message: str, expected: str) -> None:
+    board = asked()
+    board.step(now=NOW + timedelta(days=1))
+    stored = board.incident.to_json()
+    stored["status"]["message"] = message
+    stored["status"]["timeline"][-1]["reason"] = reason
+    for event in ("Escalated", "Reminder"):
+        notice = told(Incident.model_validate(stored), event)
+        assert (notice.message, notice.votes) == (expected, "")

@@ -14,6 +14,8 @@ from incident_commander.ports import Notice
 
 MOST_LINES = 12
 LONGEST_LINE = 500
+_MAX_MESSAGE_LENGTH = 800
+"""Longer than other lines, because an escalation's message holds both the cause and the advice."""
 _MAX_LINKS, _MAX_LINK_LENGTH = 4, 1000
 
 
@@ -113,7 +115,9 @@ def content(notice: Notice, *, buttons: bool = False) -> Content:
     location = f" in {notice.namespace}" if notice.namespace else ""
     location += f" ({notice.cluster})" if notice.cluster else ""
     # The plan has its own line, so remove it from the message.
-    message = line(notice.message.replace(notice.plan, "").strip(" :") if notice.plan else notice.message)
+    message = line(
+        notice.message.replace(notice.plan, "").strip(" :") if notice.plan else notice.message, _MAX_MESSAGE_LENGTH
+    )
     if message.partition(" ")[0].isalpha():  # Capitalise a word, but not an object name.
         message = message[:1].upper() + message[1:]
     next_step = line(notice.wanted) or _describe_deadline(notice)
