@@ -21,7 +21,9 @@ def breaker_closed(given: GuardInput) -> GuardVerdict:
     for namespace in list_tripped_namespaces(given.breaker):
         if namespace in (given.incident.metadata.namespace, given.step.target.namespace):
             reset = f"kubectl incident breaker reset -n {namespace}"
-            return deny("NamespaceBreakerTripped", f"too many fixes failed in {namespace}; to resume, run `{reset}`")
+            detail = strip_incident_names(given.breaker.namespaces[namespace].reason) or "no reason was recorded"
+            message = f"the circuit breaker of namespace {namespace} is tripped ({detail}); to resume, run `{reset}`"
+            return deny("NamespaceBreakerTripped", message)
     return allow("BreakerClosed")
 
 

@@ -23,3 +23,10 @@ def test_a_namespace_breaker_stops_only_its_namespace() -> None:
 def test_incidents_of_other_namespaces_are_not_named() -> None:
     breaker = Breaker(True, "3 of the last 5 attempts failed or were undone: billing/web (Failed)")
     assert "billing" not in breaker_closed(scene(breaker=breaker)).message
+
+
+def test_a_manually_tripped_namespace_breaker_gives_its_own_reason() -> None:
+    breaker = parse_breaker({"shop.state": "Tripped", "shop.reason": "database migration"})
+    message = breaker_closed(scene(breaker=breaker)).message
+    assert "database migration" in message
+    assert "failed" not in message
