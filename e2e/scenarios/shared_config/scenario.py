@@ -18,7 +18,7 @@ async def play(stage: Stage) -> None:
     await stage.change(path, {"data": {"WORKERS": "auto"}})
     await run("kubectl", "--namespace", stage.namespace, "delete", "pods", "--selector=app=api", "--wait=false")
     incident = await stage.ended(await stage.incident(), "Escalated", "Escalated")
-    message = incident["status"]["message"]
+    message = str(incident["status"].get("rejectedPlans"))
     stage.check("OthersRelyOnIt" in message and "/reader" in message, "the other reader is named", message)
     workers = (await stage.api.get(path))["data"]["WORKERS"]
     stage.check(workers == "auto", "the edit remains", workers)

@@ -97,7 +97,7 @@ def test_who_is_away_is_named_and_what_the_other_says_is_marked():
     night.edit("pool:\n  size: 0\nlog: info", minutes=20)
     said = night.says()
     assert "one journal alone says so" in said
-    assert "Note: verification: is away: it remembers nothing since" in said
+    assert "Note: verification: the change journal has not been updated since" in said
 
 
 @pytest.mark.parametrize("since", ["soon", "2", "-1h", ""])
