@@ -60,7 +60,7 @@ async def test_an_action_that_the_installation_does_not_enable_is_told_to_people
     status = run.incident.status
     assert run.workload_writes() == []
     assert (status.phase, status.consensus.round, status.execution.attempts) == (Phase.ESCALATED, 0, [])
-    assert "the fix is: set resources" in str(status.rejected_plans)
+    assert "recommended fix: set resources" in str(status.rejected_plans)
     assert "actions.SetResources=true" in str(status.rejected_plans)
 
 

@@ -37,8 +37,8 @@ def references(text: str) -> list[str]:
 
 
 GO_BACK = (
-    "Go back to revision ${facts.servedRevision}, which has served: kubectl rollout undo ${object.kind}/${object.name} "
-    "-n ${object.namespace} --to-revision=${facts.servedRevision}"
+    "Roll back to revision ${facts.servedRevision}, which was healthy: kubectl rollout undo "
+    "${object.kind}/${object.name} -n ${object.namespace} --to-revision=${facts.servedRevision}"
 )
 
 

@@ -22,7 +22,7 @@ def step(cause: Cause, *evidence: Citation, about: TargetRef | None = WEB, **fac
 
 def test_after_a_bad_rollout_it_is_the_way_back() -> None:
     words, command = step(Cause.CRASH_AFTER_ROLLOUT, recentRollout="true", servedRevision="3")
-    assert words == "Go back to revision 3, which has served"
+    assert words == "Roll back to revision 3, which was healthy"
     assert command == "kubectl rollout undo Deployment/web -n shop --to-revision=3"
 
 
