@@ -2,22 +2,22 @@
 #
 #     docker build --tag incident-commander:dev .
 #
-# Any Python from 3.11 on does, with the same C library in both stages.
+# Requires Python 3.11 or later, with the same C library in both stages.
 ARG PYTHON_IMAGE=docker.io/library/python:3.11-slim-bookworm
 
 FROM ${PYTHON_IMAGE} AS build
 ENV PIP_DISABLE_PIP_VERSION_CHECK=1 PIP_NO_CACHE_DIR=1 PIP_ONLY_BINARY=:all:
 WORKDIR /src
 COPY requirements/ requirements/
-# The tools stay in this stage. The application's environment gets no pip of its own.
-# The locks are complete. Without --no-deps, pip 23 takes a newer version of what is asked for with extras.
+# Build tools stay in this stage; the application's virtualenv has no pip. The lock files are complete. Without --no-deps,
+# pip 23 picks a newer version of any package that is required with extras.
 RUN python -m venv /tools \
     && /tools/bin/python -m pip install --quiet --no-deps --require-hashes --requirement requirements/image.txt \
     && python -m venv --without-pip /app \
     && /tools/bin/python -m pip --python /app/bin/python install --quiet --no-compile --no-deps --require-hashes --requirement requirements/base.txt
 COPY . .
-# Byte code is made here, once, and not of the thousand models of the Kubernetes client, which no process loads. The
-# SBOM (CycloneDX) lists what is in the environment.
+# Precompile bytecode, except for the Kubernetes client's models, which are never imported. The SBOM (CycloneDX) lists the
+# installed packages.
 RUN /tools/bin/python -m pip wheel --quiet --no-deps --no-build-isolation --wheel-dir /wheels . \
     && /tools/bin/python -m pip --python /app/bin/python install --quiet --no-compile --no-deps --no-index /wheels/*.whl \
     && find /app -type d -name tests -prune -exec rm -r {} + \

@@ -4,5 +4,5 @@ metadata:
   name: incident-commander
   labels:
     app.kubernetes.io/part-of: incident-commander
-    # Nothing here needs a privilege: the API server refuses pods that ask for one.
+    # No component needs privileges, so the API server rejects pods that request them.
     pod-security.kubernetes.io/enforce: restricted

@@ -1,67 +1,67 @@
-# Every value with its meaning; README.md has the same as a table. Maps are used where lists would be replaced as a whole.
+# Default values, also listed in README.md. Maps are preferred to lists because Helm merges maps but replaces lists.
 
 image:
-  # -- Where the image is; built by `docker build .` from the project's Dockerfile.
+  # -- Image repository. Build the image with `docker build .` in the project root.
   repository: incident-commander
-  # -- Tag; empty: the chart's appVersion.
+  # -- Image tag. Defaults to the chart's appVersion.
   tag: ""
-  # -- Digest (sha256:...), which wins over the tag.
+  # -- Image digest (sha256:...). Takes precedence over the tag.
   digest: ""
-  # -- When the node pulls it.
+  # -- Image pull policy.
   pullPolicy: IfNotPresent
-# -- Secrets for pulling the image, as a list of names: [{name: registry}].
+# -- Image pull Secrets, for example [{name: registry}].
 imagePullSecrets: []
 
-# -- Where several clusters share an Alertmanager or a Prometheus (Thanos, Mimir, VictoriaMetrics): the labels by which alerts and series of this one are known, for example {cluster: east}.
+# -- Labels that identify this cluster's alerts and series, for example {cluster: east}. Set them if several clusters share an Alertmanager or a Prometheus (Thanos, Mimir, VictoriaMetrics).
 clusterLabels: {}
 
 prometheus:
-  # -- URL of Prometheus (or Thanos, Mimir) as the pods reach it. Without it metrics and alert states are gaps in the evidence, and no fix can be proven.
+  # -- URL of Prometheus (or Thanos, Mimir), reachable from the pods. Without it, the evidence has no metrics or alert states and fixes cannot be verified.
   url: ""
   tokenSecret:
-    # -- Existing Secret with a bearer token for Prometheus, which is sent by HTTPS only; empty: none is sent.
+    # -- Existing Secret with a bearer token for Prometheus. Optional; requires HTTPS.
     name: ""
-    # -- Key of that Secret.
+    # -- Key within the Secret.
     key: token
   caSecret:
-    # -- Existing Secret with the CA (PEM) that signed Prometheus' certificate, where it is your own; empty: the public ones count.
+    # -- Existing Secret with the private CA (PEM) that signed the Prometheus certificate. If empty, the public CAs are trusted.
     name: ""
-    # -- Key of that Secret.
+    # -- Key within the Secret.
     key: ca.crt
-  # -- Headers that it wants, for example {X-Scope-OrgID: team-a} for Mimir's tenant.
+  # -- Extra request headers, for example {X-Scope-OrgID: team-a} to select a Mimir tenant.
   headers: {}
   headersSecret:
-    # -- Existing Secret with headers that are secret, one "Name: value" a line; empty: there are none.
+    # -- Existing Secret with sensitive request headers, one "Name: value" per line. Optional.
     name: ""
-    # -- Key of that Secret.
+    # -- Key within the Secret.
     key: headers
-  # -- Where clusterLabels are set: false for a Prometheus of this cluster alone, which adds them only to what it sends away; true: only series that have them are asked for.
+  # -- Filter queries by clusterLabels. Set to false if Prometheus serves only this cluster and uses them only as external labels.
   shared: true
 
-# -- How much is logged: debug, info, warning or error.
+# -- Log level: debug, info, warning or error.
 logLevel: info
 
 gateway:
-  # -- Replicas. It holds no state; two of them survive the loss of a node.
+  # -- Number of replicas. The gateway is stateless; two replicas tolerate a node failure.
   replicas: 2
-  # -- Requests and limits. A storm of alerts needs memory.
+  # -- Resource requests and limits. Memory usage rises during an alert storm.
   resources:
     requests: {cpu: 50m, memory: 160Mi}
     limits: {memory: 512Mi}
-  # -- Annotations of its ServiceAccount.
+  # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
   service:
     # -- Type of the Service that Alertmanager posts to.
     type: ClusterIP
-    # -- Port of that Service.
+    # -- Service port.
     port: 8080
-    # -- Annotations of that Service.
+    # -- Service annotations.
     annotations: {}
   tls:
-    # -- Existing Secret of type kubernetes.io/tls; the webhook is then served by HTTPS. Renewed certificates are read within a minute.
+    # -- Existing kubernetes.io/tls Secret. If set, the webhook is served over HTTPS. Renewed certificates are reloaded within a minute.
     secretName: ""
     certManager:
-      # -- Let cert-manager make that Secret.
+      # -- Create the TLS Secret with cert-manager.
       enabled: false
       issuerRef:
         # -- Name of the issuer.
@@ -71,114 +71,114 @@ gateway:
 
 incidents:
   keep:
-    # -- For how many days Incidents that have ended are kept; 0: for ever. A label incidentcommander.io/keep=true keeps one of them for good.
+    # -- Retention of finished Incidents in days; 0 means unlimited. Incidents labelled incidentcommander.io/keep=true are never deleted.
     days: 30
-    # -- How many of them at most; 0: any number. One takes about 50 KiB in etcd.
+    # -- Maximum number of finished Incidents to retain; 0 means unlimited. Each uses about 50 KiB in etcd.
     count: 2000
 
 coordinator:
-  # -- Replicas. One works, by a Lease; a second one takes over within 15 s when its node is lost.
+  # -- Number of replicas. Uses leader election; a standby takes over within 15 s of a node failure.
   replicas: 1
-  # -- Requests and limits.
+  # -- Resource requests and limits.
   resources:
     requests: {cpu: 50m, memory: 128Mi}
     limits: {memory: 384Mi}
-  # -- Annotations of its ServiceAccount.
+  # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
 
 executor:
-  # -- Replicas. One works, by a Lease; a second one takes over within 15 s when its node is lost.
+  # -- Number of replicas. Uses leader election; a standby takes over within 15 s of a node failure.
   replicas: 1
-  # -- Of kube-system, kube-public and kube-node-lease those in which a RemediationPolicy that names them literally may have anything written. Else admission refuses it, whatever a policy says; pods may be evicted everywhere, as draining a node does.
+  # -- System namespaces (kube-system, kube-public, kube-node-lease) that the executor may modify, provided a RemediationPolicy also lists them by exact name. Admission denies writes to the other system namespaces regardless of policy. Evictions are allowed everywhere, because node drains need them.
   systemNamespaces: []
-  # -- Requests and limits.
+  # -- Resource requests and limits.
   resources:
     requests: {cpu: 25m, memory: 128Mi}
     limits: {memory: 384Mi}
-  # -- Annotations of its ServiceAccount.
+  # -- ServiceAccount annotations.
   serviceAccountAnnotations: {}
 
 agents:
-  # -- Replicas of each of the six. One speaks, by a Lease. Four of six must agree, so that one lost agent stops nothing.
+  # -- Number of replicas per agent, with leader election. The quorum is four of the six agents, so voting tolerates an unavailable agent.
   replicas: 1
-  # -- Requests and limits of each.
+  # -- Resource requests and limits per agent.
   resources:
     requests: {cpu: 25m, memory: 128Mi}
     limits: {memory: 384Mi}
-  # -- Annotations of the ServiceAccounts of all six.
+  # -- Annotations for every agent's ServiceAccount.
   serviceAccountAnnotations: {}
-  # -- Of this agent alone: serviceAccountAnnotations beside the shared ones, resources in place of them.
+  # -- Overrides for the detection agent. serviceAccountAnnotations are merged with the shared ones; resources replace them.
   detection: {serviceAccountAnnotations: {}, resources: {}}
-  # -- As detection.
+  # -- Per-agent overrides; see agents.detection.
   diagnosis: {serviceAccountAnnotations: {}, resources: {}}
-  # -- As detection.
+  # -- Per-agent overrides; see agents.detection.
   prediction: {serviceAccountAnnotations: {}, resources: {}}
-  # -- As detection.
+  # -- Per-agent overrides; see agents.detection.
   resolution: {serviceAccountAnnotations: {}, resources: {}}
-  # -- As detection.
+  # -- Per-agent overrides; see agents.detection.
   communication: {serviceAccountAnnotations: {}, resources: {}}
-  # -- As detection.
+  # -- Per-agent overrides; see agents.detection.
   verification: {serviceAccountAnnotations: {}, resources: {}}
 
 allInOne:
-  # -- Everything in one pod that impersonates the nine ServiceAccounts: for development only. It is one fault domain, and its votes prove nothing.
+  # -- Run all components in one pod that impersonates the nine ServiceAccounts. For development only: in a single fault domain, votes are not independent.
   enabled: false
-  # -- Requests and limits.
+  # -- Resource requests and limits.
   resources:
     requests: {cpu: 100m, memory: 192Mi}
     limits: {memory: 768Mi}
 
 changes:
-  # -- Let the agents detection and verification remember for a day what was changed in the cluster, and what it was before: up to 2.5 MiB each in ConfigMaps of the namespace.
+  # -- Enable the change journal: the detection and verification agents record cluster changes and previous values for a day. Each stores up to 2.5 MiB in ConfigMaps in the release namespace.
   enabled: true
-  # -- Remember others too, as plural.group, for example [certificates.cert-manager.io]. With secrets it is told who changed a Secret, and when. Those two agents get the right to list what is named here, and for Secrets Kubernetes knows none that leaves out their values.
+  # -- Additional resources to record, as plural.group, for example [certificates.cert-manager.io]. Both agents get permission to list them. Adding secrets records who changed a Secret and when, but permission to list Secrets also exposes their values.
   resources: []
 
 notifications:
-  # -- Where messages go, as NAME: {type: slack, ...}; docs/destinations.md has the types with examples. An option that ends in File may name a Secret, as urlFile: {name: chat, key: url}.
+  # -- Notification destinations, as NAME: {type: slack, ...}; see docs/destinations.md. Options ending in File accept a Secret reference, for example urlFile: {name: chat, key: url}.
   destinations: {}
-  # -- Who may decide by buttons in a chat, as [{user: ann@example.com, slack: T012/U034}]: the user is who that person is to the cluster. The coordinator may act in the name of all who are listed; docs/deciding.md has what follows from it.
+  # -- Users who may make decisions with chat buttons, as [{user: ann@example.com, slack: T012/U034}], where user is the Kubernetes username. The coordinator can impersonate every listed user; see docs/deciding.md for the implications.
   people: []
-  # -- Where messages lead to, as NAME: address, for example Dashboard: https://grafana.example/d/1?var-ns={namespace}. {namespace}, {name}, {kind}, {target}, {alert} and {runbook} are those of the Incident.
+  # -- Links to include in notifications, as NAME: URL, for example Dashboard: https://grafana.example/d/1?var-ns={namespace}. {namespace}, {name}, {kind}, {target}, {alert} and {runbook} are filled in from the Incident.
   links: {}
   # -- Alertmanager from which silences are read, for example http://alertmanager-operated.monitoring:9093. If empty, silences do not pause paging.
   alertmanagerUrl: ""
-  # -- JSON, or Slack for Slack-compatible incoming webhooks.
+  # -- Webhook payload format: JSON, or Slack for Slack-compatible incoming webhooks.
   format: JSON
   urlSecret:
-    # -- Existing Secret with the address of a webhook that is told when a plan waits for approval or an Incident is for people; empty: nobody is told.
+    # -- Existing Secret with the URL of a webhook to notify when a plan awaits approval or an Incident is escalated. Optional.
     name: ""
-    # -- Key of that Secret.
+    # -- Key within the Secret.
     key: url
   tokenSecret:
-    # -- Existing Secret with a bearer token for that webhook; empty: none is sent.
+    # -- Existing Secret with a bearer token for the notification webhook. Optional.
     name: ""
-    # -- Key of that Secret.
+    # -- Key within the Secret.
     key: token
 
 audit:
-  # -- Where the record of what happened is kept outside of the cluster, as NAME: {type: postgresql, ...}, up to four; docs/audit.md has the types with examples. An option that ends in File may name a Secret.
+  # -- Up to four external audit sinks, as NAME: {type: postgresql, ...}; see docs/audit.md. Options ending in File accept a Secret reference.
   sinks: {}
   # -- Existing PersistentVolumeClaim for sinks of type file; mounted at /var/lib/incident-commander/audit.
   volumeClaim: ""
 
 languageModels:
-  # -- Language models that may tell people about ended Incidents, as NAME: {type: bedrock, ...}; docs/language-models.md has examples. Without one nothing is sent anywhere. An option that ends in File may name a Secret.
+  # -- Language models that explain finished Incidents, as NAME: {type: bedrock, ...}; see docs/language-models.md. If empty, no data is sent to any model. Options ending in File accept a Secret reference.
   models: {}
-  # -- Who is asked, the first choice first, as explain: [NAME, NAME]; without it all of them, by their names. Tasks are explain, hypotheses, classify, summary, translate and, for embedding models alone, compare; one with [] is not asked.
+  # -- Models per task in order of preference, as explain: [NAME, NAME]. Defaults to all models, sorted by name; [] disables a task. Tasks: explain, hypotheses, classify, summary, translate and compare (embedding models only).
   tasks: {}
-  # -- Language of the team, as a tag such as de or pt-BR: the news of ended Incidents is translated.
+  # -- Language to translate notifications about finished Incidents into, as a tag such as de or pt-BR.
   language: ""
-  # -- What they may cost in an hour, a day and a month, as hour: {dollars: 1, tokens: 500000}, and the percent of it that are kept for Critical Incidents, as reserve: 20. Caps of a namespace: namespaces: {shop: {day: {dollars: 1}}}, where "*" is each other one.
+  # -- Budgets per hour, day and month, as hour: {dollars: 1, tokens: 500000}. reserve: 20 sets aside 20 percent for Critical Incidents. Per-namespace budgets: namespaces: {shop: {day: {dollars: 1}}}, where "*" applies to each unlisted namespace.
   limits: {}
-  # -- What reads all that goes to a model and comes back, as {type: bedrock, region: ...}; docs/language-models.md says more.
+  # -- Guardrail that screens all prompts and responses, as {type: bedrock, region: ...}; see docs/language-models.md.
   guardrail: {}
 
 keys:
-  # -- How many days a new signing key counts. Rotate before: `incident-commander keys rotate ROLE`.
+  # -- Validity of a new signing key in days. Rotate keys before they expire: `incident-commander keys rotate ROLE`.
   validityDays: 365
 
-# -- What may be done at all. The executor has no right to write for an action that is off, whatever a policy allows; nobody proposes it, and Incidents say which value would enable it. What is done where is up to RemediationPolicies: without one, nothing.
+# -- Enabled actions. A disabled action is never proposed and the executor gets no permissions for it, regardless of policy; Incidents name the value that enables it. An enabled action runs only where a RemediationPolicy allows it.
 actions:
   CordonNode: true
   DeleteJob: true
@@ -192,7 +192,7 @@ actions:
   LimitTraffic: true
   PatchHPA: true
   RestartRollout: true
-  # While it is on every agent may read ConfigMaps, since each looks for itself.
+  # Lets every agent read ConfigMaps, because each agent checks a revert independently.
   RevertChange: true
   RollbackRollout: true
   RunJob: true
@@ -204,30 +204,30 @@ actions:
   UncordonNode: true
 
 runbooks:
-  # -- Ship the built-in Runbooks as resources, so that a team sees them. Without them the same ones are used from the image, and Runbooks of your own may have their names.
+  # -- Install the built-in Runbooks as resources so that teams can inspect them. If false, they are loaded from the image and your own Runbooks may reuse their names.
   install: true
 
 crds:
-  # -- Bring the CRDs to this version before an upgrade. Without it an upgrade ends with an error while they differ. They are kept at uninstall either way.
+  # -- Update the CRDs before an upgrade. If false, an upgrade fails until the CRDs match the chart. Uninstalling never deletes them.
   install: true
 
 metrics:
   # -- Annotate the pods with prometheus.io/scrape, port and path.
   scrapeAnnotations: false
   serviceMonitor:
-    # -- Make a ServiceMonitor (needs the Prometheus Operator).
+    # -- Create a ServiceMonitor (requires the Prometheus Operator).
     enabled: false
     # -- Labels by which your Prometheus selects ServiceMonitors, for example {release: kube-prometheus-stack}.
     additionalLabels: {}
-    # -- Scrape interval; empty: that of Prometheus.
+    # -- Scrape interval. Defaults to the Prometheus global interval.
     interval: ""
-    # -- With gateway.tls: key of that Secret with the CA (PEM) by which Prometheus knows the certificate, which must name gateway.NAMESPACE. cert-manager writes ca.crt; empty: the CAs that Prometheus trusts anyway.
+    # -- Key in the gateway.tls Secret with the CA (PEM) that Prometheus uses to verify the certificate, which must be valid for gateway.NAMESPACE. cert-manager writes ca.crt. If empty, Prometheus uses its default CAs.
     gatewayCaKey: ca.crt
 
 grafanaDashboard:
   # -- Three dashboards (executive, transparency, operations) as ConfigMaps that Grafana's sidecar picks up.
   enabled: false
-  # -- Namespace of the ConfigMaps; empty: that of the release.
+  # -- Namespace of the ConfigMaps. Defaults to the release namespace.
   namespace: ""
   label:
     # -- Label by which the sidecar finds dashboards.
@@ -240,70 +240,70 @@ grafanaDashboard:
     # -- Folder in Grafana.
     name: Incident Commander
   grafanaOperator:
-    # -- Make GrafanaDashboards too (needs the Grafana Operator).
+    # -- Also create GrafanaDashboard resources (requires the Grafana Operator).
     enabled: false
-    # -- Labels by which the Grafana is selected that is to show them.
+    # -- Labels that select the Grafana instance.
     matchLabels: {dashboards: grafana}
 
 prometheusRule:
-  # -- Make a PrometheusRule with alerts on Incident Commander itself (needs the Prometheus Operator).
+  # -- Create a PrometheusRule that monitors Incident Commander itself (requires the Prometheus Operator).
   enabled: false
   # -- Labels by which your Prometheus selects PrometheusRules, for example {release: kube-prometheus-stack}.
   additionalLabels: {}
-  # -- Where the pages of docs/runbooks/alerts are published, put before the name of each in runbook_url; empty: the path in the repository.
+  # -- Base URL where you publish docs/runbooks/alerts, used in runbook_url annotations. Defaults to the path in the repository.
   runbookBaseUrl: ""
   workloads:
-    # -- Make a PrometheusRule with alerts for what can be diagnosed, beside the rules that you have.
+    # -- Create a PrometheusRule with alerts for the workload failures that Incident Commander can diagnose.
     enabled: false
 
 networkPolicies:
-  # -- Let pods reach only what they need, and be reached only where they listen.
+  # -- Create NetworkPolicies that allow only the required ingress and egress.
   enabled: true
-  # -- Who may post alerts, as a list of NetworkPolicyPeers; empty: everybody in the cluster.
+  # -- NetworkPolicyPeers allowed to post alerts. Empty allows all sources.
   alertsFrom: []
-  # -- Who may read metrics, as a list of NetworkPolicyPeers; empty: everybody in the cluster.
+  # -- NetworkPolicyPeers allowed to scrape metrics. Empty allows all sources.
   metricsFrom: []
-  # -- Ports of the API server, before and behind its Service.
+  # -- API server ports, including both the Service port and the target port.
   apiServerPorts: [443, 6443, 8443]
-  # -- Where Prometheus is, as a list of NetworkPolicyPeers; empty: anywhere.
+  # -- NetworkPolicyPeers for egress to Prometheus. Empty allows all destinations.
   prometheusTo: []
-  # -- Ports of Prometheus, beside the one of prometheus.url.
+  # -- Prometheus ports, in addition to the port in prometheus.url.
   prometheusPorts: [9090]
   prometheusIngress:
-    # -- Namespace of a Prometheus that lets only chosen pods reach it, as that of kube-prometheus does (monitoring): a policy is added there that lets ours in. Empty: none.
+    # -- Namespace of a Prometheus that restricts ingress, as kube-prometheus does (monitoring). If set, the chart adds a NetworkPolicy there that admits its pods.
     namespace: ""
-    # -- Labels of its pods.
+    # -- Labels of the Prometheus pods.
     podLabels: {app.kubernetes.io/name: prometheus}
-  # -- Where the destinations of notifications are, as a list of NetworkPolicyPeers; empty: anywhere.
+  # -- NetworkPolicyPeers for egress to notification destinations. Empty allows all destinations.
   notificationsTo: []
-  # -- Ports of these destinations, whose addresses are in Secrets: name those in them.
+  # -- Ports of notification destinations. List them here, because the chart cannot read URLs from Secrets.
   notificationPorts: [443]
-  # -- Where language models are, as a list of NetworkPolicyPeers; empty: anywhere.
+  # -- NetworkPolicyPeers for egress to language models. Empty allows all destinations.
   languageModelsTo: []
-  # -- Ports of these models.
+  # -- Ports of language model endpoints.
   languageModelPorts: [443]
-  # -- Where the sinks of audit events are, as a list of NetworkPolicyPeers; empty: anywhere.
+  # -- NetworkPolicyPeers for egress to audit sinks. Empty allows all destinations.
   auditTo: []
-  # -- Ports of these sinks.
+  # -- Ports of audit sinks.
   auditPorts: [443, 5432]
-  # -- More egress rules for all pods.
+  # -- Additional egress rules for all pods.
   extraEgress: []
 
 podDisruptionBudgets:
-  # -- Let a drain take one voter at a time, and never the last replica of what has several.
+  # -- Create PodDisruptionBudgets, so that a drain evicts one agent at a time and never the last replica of a replicated component.
   enabled: true
 
-# -- Node labels that pods need.
+# -- Node selector for all pods.
 nodeSelector: {}
-# -- Taints that pods tolerate.
+# -- Tolerations for all pods.
 tolerations: []
-# -- Affinity of pods. Spreading over zones and nodes is set anyway.
+# -- Affinity for all pods. Topology spread across zones and nodes is always configured.
 affinity: {}
-# -- Priority class: what mends a cluster should be evicted last.
+# -- Priority class for all pods. Use a high priority so that the operator is evicted last.
 priorityClassName: ""
 # -- Annotations of all pods.
 podAnnotations: {}
-# -- Labels of all pods, beside the chart's own.
+# -- Additional labels for all pods.
 podLabels: {}
-# -- More environment variables of all containers, by name, beside those that other values set.
+# -- Additional environment variables for all containers, as NAME: value.
 extraEnv: {}

@@ -1,5 +1,5 @@
-# What the gateway makes of an alert. People can write one by hand as well (kubectl incident trigger does).
-# Its target must be in its own namespace; Incidents about nodes live in namespace incident-commander.
+# An Incident as the gateway creates it from an alert. You can also create one manually or with kubectl incident trigger.
+# The target must be in the same namespace; Incidents about nodes belong in namespace incident-commander.
 apiVersion: incidentcommander.io/v1alpha1
 kind: Incident
 metadata:
@@ -8,7 +8,7 @@ metadata:
 spec:
   severity: Critical
   description: checkout does not come up after the rollout of 14:02
-  targetRef: # left out when nobody knows: then it is diagnosed and escalated
+  targetRef: # omit if unknown; the Incident is then diagnosed and escalated
     apiVersion: apps/v1
     kind: Deployment
     namespace: default

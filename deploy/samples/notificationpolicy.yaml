@@ -1,8 +1,8 @@
-# Names of destinations are those of notifications.destinations in the chart's values. All policies that match count;
-# where none does, every destination is told of what is for people.
+# Destination names refer to notifications.destinations in the chart values. All matching policies apply. If none matches,
+# every destination is notified of Incidents that need manual action.
 #
-# The shop's own chat hears everything, and the person on call what is Critical. Who does not answer within five minutes
-# is not the last to know.
+# Send everything to the shop team's chat and page on-call for Critical Incidents. Escalate after five minutes without a
+# response.
 apiVersion: incidentcommander.io/v1alpha1
 kind: NotificationPolicy
 metadata:
@@ -28,7 +28,7 @@ spec:
     - destination: on-call
       events: [ApprovalRequired, Escalated]
       remindEvery: 30m
-  quietHours: # of what is not Critical people hear in the morning
+  quietHours: # delay non-Critical notifications until the morning
     - timezone: Europe/Vienna
       from: "22:00"
       to: "07:00"
@@ -40,5 +40,5 @@ spec:
     - after: 5m
       destinations: [lead]
     - after: 1h
-      unless: Ended # also when somebody works on it
+      unless: Ended # escalate even if the Incident is claimed
       destinations: [managers]

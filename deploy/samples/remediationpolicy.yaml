@@ -1,7 +1,7 @@
-# Where no policy matches, nothing is written: no policy means Observe. Where several match, the most restrictive mode
-# wins. So begin without any policy, and add them namespace by namespace.
+# If no policy matches, the mode is Observe and nothing is modified. If several match, the most restrictive mode wins. Start
+# without policies and add them one namespace at a time.
 #
-# Payments: diagnose and recommend only, whatever other policies say.
+# Payments: diagnose and recommend only, regardless of other policies.
 apiVersion: incidentcommander.io/v1alpha1
 kind: RemediationPolicy
 metadata:
@@ -11,7 +11,7 @@ spec:
   match:
     namespaces: [payments, "prod-payments-*"]
 ---
-# Development: act without asking, within bounds. Only namespaces labelled incidentcommander.io/managed=true are touched.
+# Development: remediate automatically within limits, only in namespaces labelled incidentcommander.io/managed=true.
 apiVersion: incidentcommander.io/v1alpha1
 kind: RemediationPolicy
 metadata:
@@ -27,8 +27,8 @@ spec:
     maxMemory: 2Gi
     maxCPU: "2"
 ---
-# Production of checkout, which is what its query measures: a person approves each plan, nothing happens at weekends and
-# during the freeze, and more must agree.
+# Production, scoped to checkout because the query measures that service: every plan needs approval and a larger quorum, and
+# no changes are made at weekends or during the freeze.
 apiVersion: incidentcommander.io/v1alpha1
 kind: RemediationPolicy
 metadata:
@@ -40,7 +40,7 @@ spec:
     severities: [Critical, Warning]
   actions: [RestartRollout, RollbackRollout, ScaleWorkload, PatchHPA]
   approval:
-    expiresAfterSeconds: 900 # then nothing is done
+    expiresAfterSeconds: 900 # an expired plan is not executed
   consensus: # may only be stricter than the default (4 of 6)
     minQuorum: 5
     requiredRoles: [diagnosis, verification]
@@ -67,4 +67,4 @@ spec:
           / sum(rate(http_requests_total{namespace="prod-checkout"}[5m]))
         operator: "<"
         threshold: "0.01"
-  gitOps: Propose # Argo CD or Flux would revert a patch: show the plan to people instead
+  gitOps: Propose # Argo CD or Flux would revert a patch, so only propose the change

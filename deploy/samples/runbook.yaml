@@ -1,17 +1,17 @@
-# From a cause to the steps that mend it. Copy, rename and change it: among runbooks that match the same hypothesis the
-# one with the higher priority is tried first.
+# A Runbook maps a cause to remediation steps. Copy and adapt this one. If several Runbooks match a hypothesis, the one with
+# the highest priority is tried first.
 apiVersion: incidentcommander.io/v1alpha1
 kind: Runbook
 metadata:
   name: roll-back-a-crashing-checkout
 spec:
   description: >-
-    The newest revision of checkout exits and the one before did not: go back to it. Safe at any time of day, because
+    Roll back checkout when its latest revision crashes and the previous one did not. Safe at any time of day, because
     checkout keeps its database schema backwards compatible for one release.
   match:
     causes: [CrashAfterRollout, ImageNotFound, BadCommand]
     kinds: [Deployment]
-    alerts: [CheckoutCrashLooping] # of a rule that is about checkout alone; without alerts this would rule every Deployment
+    alerts: [CheckoutCrashLooping] # specific to checkout; without alerts, this Runbook would match every Deployment
     minConfidence: 70
   priority: 200
   preconditions: [RecentRollout, PreviousRevisionExists, PreviousRevisionWasHealthy]

@@ -1,5 +1,5 @@
-# What an outage of the shop's front costs, for reports and messages. Every field may be left out, and then so is what
-# follows from it.
+# Outage costs for the storefront, used in reports and notifications. All fields are optional; estimates that depend on a
+# missing field are omitted.
 apiVersion: incidentcommander.io/v1alpha1
 kind: ServiceProfile
 metadata:
@@ -9,7 +9,7 @@ spec:
   targets: [Deployment/web-*]
   tier: "1"
   team: checkout
-  users: 1200 # at a time
+  users: 1200 # concurrent users
   cost:
     perMinute: "85"
     currency: EUR
@@ -18,6 +18,6 @@ spec:
     percent: "99.9"
     windowDays: 30
     maxLatencyMilliseconds: 800
-  byHand: # for what was avoided, until there are enough incidents of your own
+  byHand: # manual recovery baseline, used to estimate savings until enough Incidents are recorded
     minutes: "45"
     basis: 112 incidents in our pager, January to June 2025

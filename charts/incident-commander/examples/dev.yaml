@@ -1,5 +1,5 @@
-# For a laptop or a test cluster: everything in one small pod. That is ONE FAULT DOMAIN: whoever takes it over has all six
-# keys and may act as all nine identities, and the votes prove nothing. Never where it matters.
+# For a laptop or test cluster only: all components run in one small pod. This is ONE FAULT DOMAIN: compromising the pod
+# exposes all six keys and all nine identities, so votes are not independent.
 allInOne:
   enabled: true
 prometheus:

@@ -1,10 +1,10 @@
-# On EKS, beside production.yaml (-f production.yaml -f eks.yaml). Nothing of it needs AWS; this is for what does, such as
-# an image in ECR or Amazon Managed Prometheus behind a proxy.
+# EKS overlay (-f production.yaml -f eks.yaml). AWS is optional; use this file for integrations such as an image in ECR or
+# Amazon Managed Prometheus behind a proxy.
 #
 # EKS Pod Identity needs no annotation: associate a role with the ServiceAccount, for example
 #     aws eks create-pod-identity-association --cluster-name CLUSTER --namespace incident-commander \
 #       --service-account coordinator --role-arn arn:aws:iam::111122223333:role/incident-commander
-# IRSA does, on the identities that need a role and on no others:
+# IRSA requires an annotation. Set it only on the ServiceAccounts that need a role:
 image:
   repository: 111122223333.dkr.ecr.eu-central-1.amazonaws.com/incident-commander
 imagePullSecrets: []

@@ -1,5 +1,5 @@
-# Two of each that works by a Lease, TLS for the webhook, and everything closed that is not needed. Nodes are left alone:
-# take CordonNode, DrainNode and UncordonNode out when you want them.
+# High availability (two replicas with leader election), TLS for the webhook and restrictive NetworkPolicies. Node actions
+# are disabled; remove the CordonNode, DrainNode and UncordonNode overrides to enable them.
 image:
   repository: registry.example.com/platform/incident-commander
 imagePullSecrets: [{name: registry}]
@@ -24,7 +24,7 @@ actions:
   DrainNode: false
   UncordonNode: false
 crds:
-  # Cluster administrators bring CRDs up to date themselves; an upgrade waits for them.
+  # Cluster administrators update the CRDs; an upgrade fails until they have done so.
   install: false
 metrics:
   serviceMonitor:
@@ -34,7 +34,7 @@ grafanaDashboard:
   enabled: true
 prometheusRule:
   enabled: true
-  # Where you publish docs/runbooks/alerts: whoever is paged follows this link.
+  # URL where you publish docs/runbooks/alerts. Alerts link to it.
   runbookBaseUrl: https://wiki.example.com/incident-commander/alerts
   additionalLabels: {release: kube-prometheus-stack}
 networkPolicies:

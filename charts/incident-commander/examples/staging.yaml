@@ -1,5 +1,5 @@
-# Monitoring and network policies as in production. Unlike there: one replica of each, no TLS for the webhook, the actions
-# on nodes are on, and the hook brings the CRDs up to date.
+# Same monitoring and NetworkPolicies as production.yaml, but with single replicas, no TLS for the webhook, node actions
+# enabled, and CRDs updated by the setup hook.
 prometheus:
   url: http://prometheus-operated.monitoring:9090
 gateway:
@@ -12,7 +12,7 @@ grafanaDashboard:
   enabled: true
 prometheusRule:
   enabled: true
-  # Where you publish docs/runbooks/alerts: whoever is paged follows this link.
+  # URL where you publish docs/runbooks/alerts. Alerts link to it.
   runbookBaseUrl: https://wiki.example.com/incident-commander/alerts
   additionalLabels: {release: kube-prometheus-stack}
 networkPolicies:

@@ -1,6 +1,5 @@
-# What each action of the catalogue asks of the API server: the executor may do this for the enabled ones (values:
-# actions), and the verification agent may try it by dry-run. A new action needs an entry here and in values.yaml;
-# one that writes nothing gets an empty list. What the undo needs is part of it.
+# RBAC permissions that each action and its undo require. For enabled actions they are granted to the executor and, for dry
+# runs, to the verification agent. Add a new action here and in values.yaml; use an empty list if it writes nothing.
 CordonNode:
   - {apiGroups: [""], resources: [nodes], verbs: [patch]}
 DeleteJob:

@@ -1,4 +1,4 @@
-"""Asks every part of the installation how it is; ends with an error that names what is wrong. Run by `helm test`."""
+"""Readiness checks for every component, run by `helm test`. Exits with an error that names the failed check."""
 
 import json
 import os
@@ -11,56 +11,56 @@ import urllib.request
 
 GATEWAY = os.environ["GATEWAY"]
 COMPONENTS = int(os.environ["PODS_WITH_METRICS"])
-WITHOUT_VERIFYING = ssl.create_default_context()
-WITHOUT_VERIFYING.check_hostname, WITHOUT_VERIFYING.verify_mode = False, ssl.CERT_NONE
+UNVERIFIED_TLS = ssl.create_default_context()
+UNVERIFIED_TLS.check_hostname, UNVERIFIED_TLS.verify_mode = False, ssl.CERT_NONE
 DEADLINE = time.monotonic() + 120
 
 
-def answer(url, data=None):
+def fetch(url, data=None):
     request = urllib.request.Request(url, data=data, headers={"Content-Type": "application/json"})
     try:
-        with urllib.request.urlopen(request, timeout=10, context=WITHOUT_VERIFYING) as found:
-            return found.status, found.read().decode()
+        with urllib.request.urlopen(request, timeout=10, context=UNVERIFIED_TLS) as response:
+            return response.status, response.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, error.read().decode()
     except OSError as error:
         return 0, str(error)
 
 
-def eventually(what, check):
-    """Until it holds, or the deadline is over: pods that were just started may need a moment."""
+def eventually(description, check):
+    """Retry the check until it passes or the deadline expires, because new pods take time to become ready."""
     while problem := check():
         if time.monotonic() > DEADLINE:
-            sys.exit(f"FAILED: {what}: {problem}")
+            sys.exit(f"FAILED: {description}: {problem}")
         time.sleep(2)
-    print(f"ok: {what}", flush=True)
+    print(f"ok: {description}", flush=True)
 
 
-def gateway_is_ready():
-    status, said = answer(f"{GATEWAY}/readyz")
-    return "" if status == 200 else f"{GATEWAY}/readyz answers {status}: {said.strip()}"
+def check_gateway_ready():
+    status, body = fetch(f"{GATEWAY}/readyz")
+    return "" if status == 200 else f"{GATEWAY}/readyz returned {status}: {body.strip()}"
 
 
-def gateway_wants_a_token():
+def check_token_required():
     alert = {"version": "4", "groupKey": "test", "status": "firing", "receiver": "test", "alerts": []}
-    status, said = answer(f"{GATEWAY}/api/v1/alerts", json.dumps(alert).encode())
-    return "" if status == 401 else f"an alert without a token is answered with {status}: {said.strip()[:200]}"
+    status, body = fetch(f"{GATEWAY}/api/v1/alerts", json.dumps(alert).encode())
+    return "" if status == 401 else f"an alert without a token returned {status}: {body.strip()[:200]}"
 
 
-def others_are_ready():
+def check_components_ready():
     try:
         addresses = sorted({entry[4][0] for entry in socket.getaddrinfo("metrics", 8081, type=socket.SOCK_STREAM)})
     except OSError as error:
-        return f"Service metrics names no pod: {error}"
-    # The gateway has no such port; it is asked above.
-    answers = {
-        address: answer(f"http://{f'[{address}]' if ':' in address else address}:8081/readyz") for address in addresses
+        return f"Service metrics has no endpoints: {error}"
+    # The gateway does not listen on this port and is checked separately.
+    responses = {
+        address: fetch(f"http://{f'[{address}]' if ':' in address else address}:8081/readyz") for address in addresses
     }
-    ready = [address for address, (status, _) in answers.items() if status == 200]
-    unready = {address: said.strip() for address, (_, said) in answers.items() if address not in ready}
-    return "" if len(ready) >= COMPONENTS else f"{len(ready)} of {COMPONENTS} pods are ready; not: {unready}"
+    ready = [address for address, (status, _) in responses.items() if status == 200]
+    unready = {address: body.strip() for address, (_, body) in responses.items() if address not in ready}
+    return "" if len(ready) >= COMPONENTS else f"{len(ready)} of {COMPONENTS} pods are ready; not ready: {unready}"
 
 
-eventually("the gateway is ready", gateway_is_ready)
-eventually("the gateway refuses alerts without a token", gateway_wants_a_token)
-eventually(f"{COMPONENTS} pods beside it are ready", others_are_ready)
+eventually("the gateway is ready", check_gateway_ready)
+eventually("the gateway refuses alerts without a token", check_token_required)
+eventually(f"{COMPONENTS} other pods are ready", check_components_ready)

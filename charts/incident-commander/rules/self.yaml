@@ -1,6 +1,6 @@
-# Alerts on Incident Commander itself. What each means and what to do about it: docs/runbooks/alerts/.
-# A Prometheus rule file: the chart makes a PrometheusRule of it (prometheusRule.enabled), and it may be named in
-# `rule_files` as it is. No expression depends on how the metrics are scraped, only on their own names and labels.
+# Alerts that monitor Incident Commander itself; their runbooks are in docs/runbooks/alerts/. The chart installs this file
+# as a PrometheusRule (prometheusRule.enabled), and it also works unchanged in `rule_files`. Expressions use only the
+# metrics' own names and labels, so they are independent of the scrape configuration.
 groups:
   - name: incident-commander-intake
     rules:
@@ -10,10 +10,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderGatewayDown.md
-          summary: No gateway of Incident Commander can be scraped.
+          summary: The Incident Commander gateway is down or cannot be scraped.
           description: >-
-            For five minutes no process has shown a gateway's metrics. Alerts are not received; Alertmanager keeps trying
-            and pages as always.
+            No gateway metrics have been scraped for five minutes, so alerts may not be reaching Incident Commander.
+            Alertmanager keeps retrying and still pages on-call.
       - alert: IncidentCommanderGatewayRefusing
         expr: |
           sum(rate(incident_commander_gateway_requests_total{code=~"5.."}[5m]))
@@ -25,15 +25,15 @@ groups:
           runbook_url: docs/runbooks/alerts/IncidentCommanderGatewayRefusing.md
           summary: The gateway cannot store alerts.
           description: >-
-            {{ $value | humanizePercentage }} of the notifications are answered with a server error. Alertmanager sends
-            them again; nothing is lost as long as it does.
+            {{ $value | humanizePercentage }} of webhook requests fail with a server error. No alerts are lost while
+            Alertmanager retries.
       - alert: IncidentCommanderAlertsRejected
         expr: sum by (code) (increase(incident_commander_gateway_requests_total{code=~"4.."}[15m])) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderAlertsRejected.md
-          summary: The gateway rejects notifications, and Alertmanager does not send them again.
+          summary: The gateway is rejecting notifications, and Alertmanager does not retry them.
           description: >-
             Within 15 minutes {{ $value | humanize }} notifications were answered with {{ $labels.code }}: 401 and 403 are
             the sender's token and its rights, 400, 413 and 415 what it sends.
@@ -43,10 +43,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderStormActive.md
-          summary: An alert storm is going on.
+          summary: An alert storm is in progress.
           description: >-
-            {{ $value }} namespaces raise more new targets than can have Incidents of their own; their alerts are counted in
-            one Incident each, which is for people to look at.
+            {{ $value }} namespaces exceed the rate limit for new Incidents. Further alerts are grouped into one Incident
+            per namespace, which needs manual investigation.
 
   - name: incident-commander-working
     rules:
@@ -61,10 +61,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderNoLeader.md
-          summary: Nobody leads as {{ $labels.component }}.
+          summary: The {{ $labels.component }} has no leader.
           description: >-
             For three minutes no {{ $labels.component }} has held its Lease. Without a coordinator nothing is decided,
-            without an executor nothing is carried out or undone.
+            without an executor nothing is executed or undone.
       - alert: IncidentCommanderIncidentStuck
         expr: |
           max by (phase) (incident_commander_open_incident_phase_age_seconds{phase!~"AwaitingApproval|Verifying"}) > 3600
@@ -73,7 +73,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderIncidentStuck.md
-          summary: An Incident does not come to an end.
+          summary: An Incident is stuck.
           description: >-
             An Incident has been in phase {{ $labels.phase }} for {{ $value | humanizeDuration }}. Every phase has a deadline,
             half an hour at most; verification may take twice its window of up to two hours.
@@ -85,8 +85,8 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderQueueStuck.md
-          summary: The queue of {{ $labels.component }} does not move.
-          description: An Incident has been due, or a reconcile running, for {{ $value | humanizeDuration }}.
+          summary: The {{ $labels.component }} work queue is stuck.
+          description: An Incident has been queued, or a reconcile running, for {{ $value | humanizeDuration }}.
       - alert: IncidentCommanderReconcilesCrashing
         expr: |
           sum by (component) (increase(incident_commander_reconcile_duration_seconds_count{result="Crashed"}[15m])) > 0
@@ -94,10 +94,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderReconcilesCrashing.md
-          summary: "{{ $labels.component }} meets a defect in its own code."
+          summary: Reconciles are crashing in {{ $labels.component }}.
           description: >-
             {{ $value | humanize }} reconciles of {{ $labels.component }} ended with an unexpected exception within 15
-            minutes. They are tried again; the log has the traceback.
+            minutes. They are retried; the log has the traceback.
       - alert: IncidentCommanderAPIErrors
         expr: |
           sum by (component) (rate(incident_commander_api_requests_total{code=~"5..|429|0"}[5m]))
@@ -107,9 +107,9 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderAPIErrors.md
-          summary: "{{ $labels.component }} does not get answers from the API server."
+          summary: API server requests from {{ $labels.component }} are failing.
           description: >-
-            {{ $value | humanizePercentage }} of its requests end with a server error, throttling or no answer. Work is
+            {{ $value | humanizePercentage }} of requests get a server error, a 429 or no response. Work is
             tried again, and late.
       - alert: IncidentCommanderRightsMissing
         expr: |
@@ -118,9 +118,9 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderRightsMissing.md
-          summary: "{{ $labels.component }} may not read what it needs."
+          summary: "{{ $labels.component }} is missing RBAC permissions."
           description: >-
-            The API server refuses reads of {{ $labels.component }} (403). What cannot be read is a gap in the evidence.
+            The API server is denying reads by {{ $labels.component }} (403), so evidence is incomplete.
       - alert: IncidentCommanderPrometheusUnreachable
         expr: |
           sum(rate(incident_commander_prometheus_query_duration_seconds_count{result="Failed"}[10m]))
@@ -130,10 +130,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderPrometheusUnreachable.md
-          summary: Prometheus does not answer Incident Commander.
+          summary: Incident Commander cannot query Prometheus.
           description: >-
-            {{ $value | humanizePercentage }} of the queries get no usable answer. No fix can be proven meanwhile:
-            verification ends as Inconclusive.
+            {{ $value | humanizePercentage }} of queries are failing. Fixes cannot be verified, so verification is
+            Inconclusive and Incidents are escalated.
       - alert: IncidentCommanderEvidenceGaps
         expr: |
           sum(increase(incident_commander_diagnosis_gaps_total[1h]))
@@ -145,7 +145,7 @@ groups:
           runbook_url: docs/runbooks/alerts/IncidentCommanderEvidenceGaps.md
           summary: Diagnoses lack evidence.
           description: >-
-            Diagnoses of the last hour could not read {{ $value | humanize }} things each, on average: logs, metrics or
+            Diagnoses of the last hour could not read {{ $value | humanize }} sources each, on average: logs, metrics or
             objects.
 
   - name: incident-commander-consensus
@@ -156,7 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderAgentSilent.md
-          summary: Agent {{ $labels.agent }} gives no sign of life.
+          summary: Agent {{ $labels.agent }} has stopped sending heartbeats.
           description: Its Lease was last renewed {{ $value | humanizeDuration }} ago; it should be every 5 seconds.
       - alert: IncidentCommanderBelowQuorum
         expr: |
@@ -167,37 +167,37 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderBelowQuorum.md
-          summary: Too few agents can vote for any decision.
+          summary: Too few agents are available for a quorum.
           description: >-
-            {{ $value }} agents live and are not quarantined, fewer than a quorum (or fewer than four exist). Every
-            Incident is handed to people.
+            {{ $value }} agents are running and not quarantined, which is below the quorum (or fewer than four exist). Every
+            Incident is escalated.
       - alert: IncidentCommanderAgentQuarantined
         expr: max by (agent, role) (incident_commander_agent_quarantined) == 1
         labels: {severity: critical}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderAgentQuarantined.md
-          summary: Agent {{ $labels.agent }} was caught lying.
+          summary: Agent {{ $labels.agent }} is quarantined.
           description: >-
-            It signed what contradicts itself or the API server, and has no vote any more. The proof is in its Agent
-            resource. Treat its key and its pod as compromised.
+            The agent signed statements that contradict each other or the API server, and can no longer vote. The proof is
+            in its Agent resource. Treat its key and pod as compromised.
       - alert: IncidentCommanderAgentSuspected
         expr: max by (agent, role) (delta(incident_commander_agent_suspicion[1h])) > 3
         for: 5m
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderAgentSuspected.md
-          summary: Agent {{ $labels.agent }} is often late, silent or not understood.
-          description: Its suspicion rose by {{ $value | humanize }} within an hour.
+          summary: Statements from agent {{ $labels.agent }} are often late, missing or invalid.
+          description: The agent's suspicion score rose by {{ $value | humanize }} within an hour.
       - alert: IncidentCommanderBadSignatures
         expr: |
           sum by (role) (increase(incident_commander_statements_refused_total{reason="BadSignature"}[30m])) > 0
         labels: {severity: critical}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderBadSignatures.md
-          summary: Somebody writes in the name of the {{ $labels.role }} agent.
+          summary: Statements attributed to the {{ $labels.role }} agent have invalid signatures.
           description: >-
-            {{ $value | humanize }} statements in its annotations were not signed with its key within half an hour. They
-            did not count.
+            {{ $value | humanize }} statements in the agent's annotations failed signature verification in the last 30
+            minutes and were ignored.
       - alert: IncidentCommanderKeyExpiring
         expr: |
           min by (agent, role) (incident_commander_agent_key_expiry_timestamp_seconds) - time() < 14 * 86400
@@ -205,9 +205,10 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderKeyExpiring.md
-          summary: The signing key of agent {{ $labels.agent }} ends soon.
+          summary: The signing key of agent {{ $labels.agent }} expires soon.
           description: >-
-            In {{ $value | humanizeDuration }} (negative: no key counts now) nothing that it signs counts any more.
+            The key expires in {{ $value | humanizeDuration }} (negative if no key is valid now). After that, the agent's
+            statements and votes are ignored.
 
   - name: incident-commander-acting
     rules:
@@ -216,9 +217,9 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderCircuitBreakerTripped.md
-          summary: The circuit breaker has tripped; nothing is carried out any more.
+          summary: The circuit breaker has tripped; remediation is stopped.
           description: >-
-            Too many of the last attempts failed or were undone. Only a person closes it again.
+            Too many recent attempts failed or were undone. The circuit breaker must be reset manually.
       - alert: IncidentCommanderNamespaceBreakerTripped
         expr: max(incident_commander_namespace_circuit_breakers{state="Tripped"}) > 0
         labels: {severity: warning}
@@ -232,10 +233,10 @@ groups:
         labels: {severity: critical}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderUndoFailed.md
-          summary: A change of Incident Commander could not be taken back.
+          summary: Incident Commander could not undo a change.
           description: >-
-            Within an hour {{ $value | humanize }} attempts that did not help were not undone, or nobody can tell. Look at
-            the escalated Incidents and take them back by hand.
+            The undo of {{ $value | humanize }} unsuccessful attempts failed or could not be confirmed in the last hour.
+            Review the escalated Incidents and revert the changes manually.
       - alert: IncidentCommanderFixesDoNotHelp
         expr: |
           (
@@ -247,7 +248,7 @@ groups:
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderFixesDoNotHelp.md
-          summary: More than half of the fixes are not proven to help.
+          summary: More than half of the fixes do not pass verification.
           description: >-
             {{ $value | humanizePercentage }} of the attempts of the last 6 hours were measured as Fail or Inconclusive.
       - alert: IncidentCommanderApprovalWaiting
@@ -256,25 +257,25 @@ groups:
         labels: {severity: info}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderApprovalWaiting.md
-          summary: "{{ $value }} plans wait for a person."
-          description: An approval that is not given in time expires, and nothing is done.
+          summary: "{{ $value }} plans are awaiting approval."
+          description: A plan that is not approved in time expires without being executed.
       - alert: IncidentCommanderNotificationsFailing
         expr: sum by (result) (increase(incident_commander_notifications_total{result!="Sent"}[15m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderNotificationsFailing.md
-          summary: Messages to people do not arrive.
+          summary: Notifications are not being delivered.
           description: >-
-            Within 15 minutes {{ $value | humanize }} messages ended as {{ $labels.result }}. The Incidents say all of it;
-            nobody is told.
+            {{ $value | humanize }} notifications had the result {{ $labels.result }} in the last 15 minutes. Check the
+            Incidents for pending approvals and escalations.
       - alert: IncidentCommanderAuditSinkAway
         expr: max by (sink) (incident_commander_audit_waiting_seconds) > 1800
         for: 5m
         labels: {severity: warning}
         annotations:
           runbook_url: docs/runbooks/alerts/IncidentCommanderAuditSinkAway.md
-          summary: "Sink {{ $labels.sink }} does not take audit events."
+          summary: Audit sink {{ $labels.sink }} is not accepting events.
           description: >-
-            It has lacked events of an Incident for {{ $value | humanizeDuration }}. They wait in the cluster, for up to 7
-            days after the Incident's end.
+            Audit events have been undelivered for {{ $value | humanizeDuration }}. They are retained in the cluster for up
+            to 7 days after the Incident finishes.

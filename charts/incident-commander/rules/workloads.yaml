@@ -1,17 +1,17 @@
-# Alerts for the causes that Incident Commander can diagnose: each names what it is about with the labels that the gateway
-# reads (namespace, deployment, pod, container, node, persistentvolumeclaim, ...), and in `causes` what it may be.
-# Needs kube-state-metrics and cAdvisor; some groups need an exporter and are silent without it.
+# Alerts for the causes that Incident Commander can diagnose. Each identifies its target with the labels that the gateway
+# reads (namespace, deployment, pod, container, node, persistentvolumeclaim, ...) and lists possible causes in `causes`.
+# Requires kube-state-metrics and cAdvisor; groups that need another exporter never fire without it.
 #
-# Series are taken as kube-prometheus-stack and kube-prometheus scrape them, which tests/rules plays for every alert:
-# - node_exporter's name a pod and not its node, unless relabelled: kube_pod_info tells where the pod is.
-# - cAdvisor's of a whole node (id="/") are dropped by kube-prometheus-stack.
-# - An exporter's own `namespace` becomes `exported_namespace`, unless its labels are honoured.
-# - Endpoints are told by EndpointSlices from kube-state-metrics 2.18 on, named after their Service and five characters.
-# - kube-proxy and the control plane listen on their node alone by default: one that never answered is not taken for down.
+# The rules assume the scrape configuration of kube-prometheus-stack or kube-prometheus, which tests/rules simulates:
+# - node_exporter series have a pod label but no node label unless relabelled; kube_pod_info supplies the node.
+# - kube-prometheus-stack drops cAdvisor's node-level series (id="/").
+# - An exporter's own `namespace` becomes `exported_namespace` unless honor_labels is set.
+# - From 2.18, kube-state-metrics reports EndpointSlices, named after their Service plus a five-character suffix.
+# - kube-proxy and the control plane bind to localhost by default, so a target that was never up is not reported as down.
 #
-# A Prometheus rule file: the chart makes a PrometheusRule of it (prometheusRule.workloads.enabled), and it may be named in
-# `rule_files` as it is. kube-prometheus-stack has rules of its own for some of these (its names begin with Kube): the
-# gateway takes those as well, so install what is missing. Names, expressions and `for` follow kubernetes-mixin.
+# The chart installs this file as a PrometheusRule (prometheusRule.workloads.enabled), and it also works unchanged in
+# `rule_files`. kube-prometheus-stack has equivalents for some alerts (named Kube*), which the gateway also accepts, so
+# install only those you lack. Names, expressions and `for` follow kubernetes-mixin.
 groups:
   - name: workload-start-up
     rules:
@@ -62,17 +62,17 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Pod has a node and does not start.
+          summary: Pod is scheduled but not starting.
           description: >-
             Container {{ $labels.container }} of pod {{ $labels.namespace }}/{{ $labels.pod }} has been starting for ten
-            minutes: its volumes, its network or its init containers hold it up.
+            minutes: check its volumes, network and init containers.
           causes: VolumeMountFailed, PodSandboxFailed, ConfigMissing
       - alert: PodUnschedulable
         expr: max by (namespace, pod) (kube_pod_status_unschedulable) == 1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: No node takes the pod.
+          summary: Pod cannot be scheduled.
           description: Pod {{ $labels.namespace }}/{{ $labels.pod }} has been unschedulable for five minutes.
           causes: >-
             UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
@@ -83,7 +83,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: Pods of a Deployment are refused.
+          summary: Deployment cannot create pods.
           description: >-
             The API server does not let deployment {{ $labels.namespace }}/{{ $labels.deployment }} create pods
             (ReplicaFailure).
@@ -157,7 +157,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Pod runs and is not ready.
+          summary: Pod is running but not ready.
           description: Pod {{ $labels.namespace }}/{{ $labels.pod }} has been running without being ready for five minutes.
           causes: >-
             AppNotAnswering, ProbeMisconfigured, DependencyDown, DependencyAddressWrong, DNSResolutionFailure,
@@ -182,7 +182,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: Rollout does not progress.
+          summary: Rollout is not progressing.
           description: Rollout of deployment {{ $labels.namespace }}/{{ $labels.deployment }} exceeded its deadline.
           causes: CrashAfterRollout, RolloutStuck, ImageNotFound, BadCommand, ConfigMissing, ProbeMisconfigured
       - alert: StatefulSetReplicasMissing
@@ -240,7 +240,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Service leads nowhere.
+          summary: Service has no ready endpoints.
           description: Service {{ $labels.namespace }}/{{ $labels.service }} has had no ready endpoint for ten minutes.
           causes: ServiceSelectsNothing, ScaledToZero, AppNotAnswering
       - alert: CertificateExpiring
@@ -251,7 +251,7 @@ groups:
         for: 15m
         labels: {severity: critical}
         annotations:
-          summary: Certificate ends within three days.
+          summary: Certificate expires within three days.
           description: >-
             Certificate {{ $labels.name }} in namespace {{ $labels.namespace }} ends in {{ $value | humanizeDuration }}.
           causes: TLSCertificateInvalid
@@ -262,8 +262,8 @@ groups:
         for: 5m
         labels: {severity: critical, namespace: kube-system, deployment: coredns}
         annotations:
-          summary: Cluster DNS fails.
-          description: "{{ $value | humanizePercentage }} of the answers of CoreDNS are SERVFAIL."
+          summary: Cluster DNS is failing.
+          description: "{{ $value | humanizePercentage }} of CoreDNS responses are SERVFAIL."
           causes: DNSResolutionFailure
 
   - name: workload-data-stores
@@ -287,7 +287,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: PostgreSQL resolves deadlocks again and again.
+          summary: PostgreSQL has frequent deadlocks.
           description: "{{ $value | humanize }} deadlocks a second in the database of {{ $labels.namespace }}/{{ $labels.pod }}."
           causes: DatabaseLockContention
       - alert: DatabaseReplicationLagging
@@ -319,8 +319,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Messages are not consumed as fast as they come.
-          description: "{{ $value | humanize }} messages wait at {{ $labels.namespace }}/{{ $labels.pod }}."
+          summary: Message queue has a backlog.
+          description: "{{ $value | humanize }} messages are queued in {{ $labels.namespace }}/{{ $labels.pod }}."
           causes: MessageQueueBacklog
 
   - name: workload-performance
@@ -368,7 +368,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Autoscaler wants more replicas than it may have.
+          summary: HPA is at its maximum replica count.
           description: >-
             HPA {{ $labels.namespace }}/{{ $labels.horizontalpodautoscaler }} has been at its maximum of {{ $value }} replicas
             for 15 minutes.
@@ -395,7 +395,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Packets of a pod get lost.
+          summary: Pod is dropping packets.
           description: "{{ $value | humanize }} packets a second of pod {{ $labels.namespace }}/{{ $labels.pod }} are dropped."
           causes: PacketLoss, NetworkLatency
       - alert: NodeDiskSaturated
@@ -454,9 +454,9 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: Jobs of a CronJob fail again and again.
+          summary: CronJob is failing repeatedly.
           description: >-
-            {{ $value }} jobs of CronJob {{ $labels.namespace }}/{{ $labels.cronjob }} have failed and are still there.
+            {{ $value }} jobs of CronJob {{ $labels.namespace }}/{{ $labels.cronjob }} have failed and have not been deleted.
           causes: CronJobFailing
       - alert: PodDisruptionBudgetBlocks
         expr: |
@@ -466,10 +466,10 @@ groups:
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: No pod may be evicted.
+          summary: PodDisruptionBudget blocks all evictions.
           description: >-
             PodDisruptionBudget {{ $labels.namespace }}/{{ $labels.poddisruptionbudget }} has allowed no eviction for an hour:
-            drains and node upgrades wait.
+            drains and node upgrades are blocked.
           causes: DisruptionBlocked
       - alert: DrainWaits
         expr: |
@@ -482,7 +482,7 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: Pods stay on a cordoned node.
+          summary: Node drain is blocked.
           description: >-
             PodDisruptionBudget {{ $labels.namespace }}/{{ $labels.poddisruptionbudget }} allows no eviction, and pods of its
             namespace have been on a cordoned node for 15 minutes.
@@ -506,7 +506,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: Node runs out of memory, disk or process IDs.
+          summary: Node is running out of memory, disk or process IDs.
           description: Node {{ $labels.node }} is under pressure and evicts pods.
           causes: NodePressure
       - alert: NodeCordoned
@@ -514,7 +514,7 @@ groups:
         for: 6h
         labels: {severity: info}
         annotations:
-          summary: Node takes no new pods.
+          summary: Node is cordoned.
           description: Node {{ $labels.node }} has been cordoned for six hours.
           causes: NodeCordoned
       - alert: KubeletDown
@@ -523,7 +523,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Kubelet cannot be scraped.
-          description: The kubelet of node {{ $labels.node }} has not answered for five minutes.
+          description: The kubelet of node {{ $labels.node }} has not responded for five minutes.
           causes: KubeletDown
       - alert: KubeProxyDown
         expr: |
@@ -533,7 +533,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: kube-proxy cannot be scraped.
-          description: kube-proxy at {{ $labels.instance }} has not answered for five minutes.
+          description: kube-proxy at {{ $labels.instance }} has not responded for five minutes.
           causes: KubeProxyDown
       - alert: NodeClockSkewed
         expr: |
@@ -545,7 +545,7 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: Clock of a node is wrong.
+          summary: Node clock is skewed.
           description: The clock of node {{ $labels.node }} is off by {{ $value }} s and not synchronised.
           causes: NodeClockSkewed
       - alert: SchedulerDown
@@ -556,7 +556,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Scheduler is down.
-          description: No kube-scheduler has answered for five minutes; new pods stay pending.
+          description: No kube-scheduler has responded for five minutes; new pods stay pending.
           causes: SchedulerDown
       - alert: ControlPlaneDown
         expr: |
@@ -566,5 +566,5 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} is down."
-          description: No {{ $labels.job }} has answered for five minutes.
+          description: No {{ $labels.job }} has responded for five minutes.
           causes: ControlPlaneDown

@@ -7,7 +7,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
 
-{{/* Of all pods of the release; with a component, of one kind of them. */}}
+{{/* Labels for all pods of the release or, given a component, for that component's pods. */}}
 {{- define "incident-commander.selector" -}}
 app.kubernetes.io/name: incident-commander
 app.kubernetes.io/instance: {{ .Release.Name }}
@@ -22,44 +22,44 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 {{- end -}}
 {{- end }}
 
-{{/* Not empty on OpenShift, which gives each namespace users and groups of its own, and whose DNS listens on another port. */}}
+{{/* Non-empty on OpenShift, which assigns UID and GID ranges per namespace and serves DNS on a different port. */}}
 {{- define "incident-commander.openshift" -}}
 {{- if .Capabilities.APIVersions.Has "security.openshift.io/v1" }}yes{{ end }}
 {{- end }}
 
-{{/* The six voters, in the order in which they speak. */}}
+{{/* The six agent roles, in the order in which they publish statements. */}}
 {{- define "incident-commander.roles" -}}
 detection diagnosis prediction resolution communication verification
 {{- end }}
 
-{{/* Our CRDs, as plurals: those of crds/, which templates cannot read. */}}
+{{/* Plural names of the CRDs. Listed here because templates cannot read crds/. */}}
 {{- define "incident-commander.crds" -}}
 agents incidents notificationpolicies remediationpolicies runbooks serviceprofiles
 {{- end }}
 
-{{/* Those of them that keep the journal of changes, each in as many ConfigMaps. */}}
+{{/* The agents that keep a change journal, and the number of ConfigMaps per journal. */}}
 {{- define "incident-commander.journals" -}}
 detection verification
 {{- end }}
 
-{{/* The ConfigMaps of a journal, as a list: its role. */}}
+{{/* Names of the ConfigMaps in a change journal. Argument: the agent's role. */}}
 {{- define "incident-commander.journalParts" -}}
 [{{ range $part := until 4 }}{{ if $part }}, {{ end }}incident-commander-changes-{{ $ }}-{{ $part }}{{ end }}]
 {{- end }}
 
-{{/* The ConfigMaps with the records of ended Incidents, one for each month. */}}
+{{/* Names of the monthly ConfigMaps that record finished Incidents. */}}
 {{- define "incident-commander.records" -}}
 [{{ range $month := untilStep 1 13 1 }}{{ if gt $month 1 }}, {{ end }}incident-commander-record-{{ printf "%02d" $month }}{{ end }}]
 {{- end }}
 
-{{/* The ConfigMaps with what people imported from post-mortems and other tools. */}}
+{{/* Names of the ConfigMaps with records imported from post-mortems and other tools. */}}
 {{- define "incident-commander.imported" -}}
 [{{ range $part := until 4 }}{{ if $part }}, {{ end }}incident-commander-imported-{{ $part }}{{ end }}]
 {{- end }}
 
 {{/*
-A ServiceAccount: {root, component}. Pods ask for its token themselves. The agents share annotations, and may each have
-their own beside them.
+A ServiceAccount. Arguments: {root, component}. Pods opt in to mounting its token. Agents get the shared annotations
+plus their own.
 */}}
 {{- define "incident-commander.serviceAccount" -}}
 {{- $values := .root.Values -}}
@@ -84,7 +84,7 @@ metadata:
 automountServiceAccountToken: false
 {{- end }}
 
-{{/* The lists of rules of the enabled actions, one rule for each resource and verb, with the actions that need it. */}}
+{{/* RBAC rules for the enabled actions: one per resource and verb, with a comment listing the actions that need it. */}}
 {{- define "incident-commander.actionRules" -}}
 {{- $needs := .Files.Get "files/actions.yaml" | fromYaml -}}
 {{- $merged := dict -}}

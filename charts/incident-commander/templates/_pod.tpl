@@ -17,7 +17,7 @@ metadata:
 spec:
   replicas: {{ $replicas }}
   revisionHistoryLimit: 5
-  # The new one is ready before the old one goes; who of them works is settled by the Lease, which the old one gives back.
+  # Start the new pod before stopping the old one. The new pod becomes leader when the old one releases the Lease.
   strategy:
     type: RollingUpdate
     rollingUpdate: {maxSurge: 1, maxUnavailable: 0}
@@ -48,7 +48,7 @@ spec:
     spec:
       {{- include "incident-commander.podSettings" $root | nindent 6 }}
       serviceAccountName: {{ .component }}
-      # Work that was begun is finished, and the Lease given back.
+      # Time to finish work in progress and release the Lease.
       terminationGracePeriodSeconds: 60
       topologySpreadConstraints:
         {{- range $key := list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
@@ -110,7 +110,7 @@ spec:
         {{- end }}
 {{- end }}
 
-{{/* What every pod has, the hook's and the test's included: pod security "restricted", and where it may run. */}}
+{{/* Settings for every pod, including hooks and tests: the "restricted" Pod Security Standard and scheduling. */}}
 {{- define "incident-commander.podSettings" -}}
 automountServiceAccountToken: true
 enableServiceLinks: false
@@ -156,7 +156,7 @@ securityContext:
 - name: INCIDENT_COMMANDER_NAMESPACE
   valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
 - {name: INCIDENT_COMMANDER_LOG_LEVEL, value: {{ .Values.logLevel }}}
-{{- /* All that there are, not those that values name: Helm takes a value of null out, and with it the action's rights. */}}
+{{- /* Iterate over all known actions, not the values: Helm drops a null value, which also removes the action's permissions. */}}
 {{- $disabled := list }}
 {{- $enabled := .Values.actions | default dict }}
 {{- range $action, $_ := .Files.Get "files/actions.yaml" | fromYaml }}
@@ -184,7 +184,7 @@ securityContext:
 {{- end }}
 {{- end }}
 
-{{/* Environment, volumes and mounts of whoever asks Prometheus, as a map; nothing for those who do not: {root, component}. */}}
+{{/* Map of env, volumes and mounts for components that query Prometheus; empty for others. Arguments: {root, component}. */}}
 {{- define "incident-commander.prometheusParts" -}}
 {{- $found := dict "env" list "volumes" list "mounts" list -}}
 {{- with .root.Values.prometheus -}}
@@ -215,7 +215,7 @@ securityContext:
 {{- toYaml $found -}}
 {{- end }}
 
-{{/* Whether and how the gateway speaks TLS: the Secret's name, or nothing. */}}
+{{/* Name of the gateway's TLS Secret; empty if TLS is disabled. */}}
 {{- define "incident-commander.gatewayTls" -}}
 {{- if .Values.gateway.tls.secretName -}}
 {{ .Values.gateway.tls.secretName }}
@@ -228,7 +228,7 @@ gateway-tls
 {{ if include "incident-commander.gatewayTls" . }}HTTPS{{ else }}HTTP{{ end }}
 {{- end }}
 
-{{/* Environment, volumes and mounts of whoever runs the gateway, as a map. */}}
+{{/* Map of env, volumes and mounts for the pod that runs the gateway. */}}
 {{- define "incident-commander.gatewayParts" -}}
 env:
   - {name: INCIDENT_COMMANDER_GATEWAY_BIND, value: "0.0.0.0:8080"}
@@ -248,7 +248,7 @@ mounts: []
 {{- end }}
 {{- end }}
 
-{{/* Products as their file has them: what names a Secret, {name, key}, becomes the path where it is mounted: {folder, products}. */}}
+{{/* Integration config with each Secret reference {name, key} replaced by its mount path. Arguments: {folder, products}. */}}
 {{- define "incident-commander.products" -}}
 {{- $found := dict -}}
 {{- range $name, $options := .products -}}
@@ -262,7 +262,7 @@ mounts: []
 {{- toYaml $found -}}
 {{- end }}
 
-{{/* What is projected into that folder, as a map with "sources": {configMap, products}. */}}
+{{/* Projected volume sources for an integration's config directory, under "sources". Arguments: {configMap, products}. */}}
 {{- define "incident-commander.productSources" -}}
 {{- $sources := list (dict "configMap" (dict "name" .configMap)) -}}
 {{- range $name, $options := .products -}}
@@ -276,24 +276,24 @@ mounts: []
 {{- toYaml (dict "sources" $sources) -}}
 {{- end }}
 
-{{/* Destinations of messages as their file has them. */}}
+{{/* Content of the notification destinations file. */}}
 {{- define "incident-commander.destinations" -}}
 {{- include "incident-commander.products" (dict "folder" "/var/run/incident-commander/destinations" "products" .Values.notifications.destinations) -}}
 {{- end }}
 
-{{/* All that language models need Secrets for: they themselves, and the guardrail under a name that no model can have. */}}
+{{/* Language model entries that may reference Secrets: the models, plus the guardrail under a reserved name. */}}
 {{- define "incident-commander.languageModelProducts" -}}
 {{- with .Values.languageModels -}}
 {{- toYaml (merge (dict) .models (empty .guardrail | ternary (dict) (dict "_guardrail" .guardrail))) -}}
 {{- end -}}
 {{- end }}
 
-{{/* Sinks of audit events as their file has them. */}}
+{{/* Content of the audit sinks file. */}}
 {{- define "incident-commander.auditSinks" -}}
 {{- include "incident-commander.products" (dict "folder" "/var/run/incident-commander/audit-sinks" "products" .Values.audit.sinks) -}}
 {{- end }}
 
-{{/* Language models as their file has them. */}}
+{{/* Content of the language models file. */}}
 {{- define "incident-commander.languageModels" -}}
 {{- $all := include "incident-commander.languageModelProducts" . | fromYaml -}}
 {{- $models := include "incident-commander.products" (dict "folder" "/var/run/incident-commander/language-models" "products" $all) | fromYaml -}}
@@ -304,7 +304,7 @@ mounts: []
 {{- end -}}
 {{- end }}
 
-{{/* Environment, volumes, mounts and annotations of whoever tells people, records and asks language models, as a map. */}}
+{{/* Map of env, volumes, mounts and annotations for the pod that handles notifications, audit sinks and language models. */}}
 {{- define "incident-commander.notificationParts" -}}
 {{- $found := dict "env" list "volumes" list "mounts" list "annotations" dict -}}
 {{- with .Values.notifications.destinations -}}
@@ -313,7 +313,7 @@ mounts: []
 {{- $_ := set $found "env" (list (dict "name" "INCIDENT_COMMANDER_NOTIFY_DESTINATIONS_FILE" "value" (printf "%s/destinations.yaml" $folder))) -}}
 {{- $_ := set $found "volumes" (list (dict "name" "destinations" "projected" (dict "defaultMode" 0440 "sources" $sources))) -}}
 {{- $_ := set $found "mounts" (list (dict "name" "destinations" "mountPath" $folder "readOnly" true)) -}}
-{{- /* The file is read at the start. */ -}}
+{{- /* The file is read only at startup. */ -}}
 {{- $_ := set $found "annotations" (dict "incidentcommander.io/destinations" (include "incident-commander.destinations" $ | sha256sum)) -}}
 {{- end -}}
 {{- with .Values.audit.sinks -}}

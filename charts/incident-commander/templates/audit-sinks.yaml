@@ -1,5 +1,5 @@
 {{- if .Values.audit.sinks }}
-# Where the record of what happened is kept. Passwords are in Secrets, which are mounted beside it.
+# Audit sink configuration. Passwords are mounted from Secrets into the same directory.
 apiVersion: v1
 kind: ConfigMap
 metadata:

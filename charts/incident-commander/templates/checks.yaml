@@ -1,5 +1,5 @@
 {{- /*
-Values that are right each by itself, as values.schema.json sees them, and cannot be meant together. Nothing is rendered here.
+Rejects invalid combinations of values that values.schema.json accepts individually. Renders nothing.
 */ -}}
 {{- $set := dict
   "INCIDENT_COMMANDER_AUDIT_SINKS_FILE" "audit.sinks"
@@ -38,37 +38,37 @@ Values that are right each by itself, as values.schema.json sees them, and canno
 {{- $own := merge (dict "app.kubernetes.io/component" "" "incidentcommander.io/voter" "") (include "incident-commander.labels" . | fromYaml) -}}
 {{- range $name, $_ := .Values.podLabels -}}
 {{- if hasKey $own $name -}}
-{{- fail (printf "podLabels: %s is a label by which the chart finds its own pods; choose another name" $name) -}}
+{{- fail (printf "podLabels: %s is reserved for the chart's pod selectors; choose another name" $name) -}}
 {{- end -}}
 {{- end -}}
 {{- with .Values.prometheus -}}
 {{- range $value, $name := dict "tokenSecret" .tokenSecret.name "caSecret" .caSecret.name "headersSecret" .headersSecret.name -}}
 {{- if and $name (not $.Values.prometheus.url) -}}
-{{- fail (printf "prometheus.%s.name is set and prometheus.url is not: nobody would be asked with it; set the URL" $value) -}}
+{{- fail (printf "prometheus.%s.name is set and prometheus.url is not; set the URL" $value) -}}
 {{- else if and $name (hasPrefix "http://" (lower $.Values.prometheus.url)) -}}
-{{- fail (printf "prometheus.%s.name is set and prometheus.url is %s: without TLS a token is readable by others, and a CA proves nothing; use https://, or leave it out" $value $.Values.prometheus.url) -}}
+{{- fail (printf "prometheus.%s.name is set and prometheus.url is %s: without TLS, tokens are sent in plain text and the CA is unused; use https:// or unset the Secret" $value $.Values.prometheus.url) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- range $name, $sink := .Values.audit.sinks -}}
 {{- if and (eq $sink.type "file") (not $.Values.audit.volumeClaim) -}}
-{{- fail (printf "audit.sinks.%s is a file, and audit.volumeClaim names no volume: the record would be lost with the pod" $name) -}}
+{{- fail (printf "audit.sinks.%s has type file, so its events would be lost with the pod; set audit.volumeClaim" $name) -}}
 {{- end -}}
 {{- end -}}
 {{- range $task, $names := .Values.languageModels.tasks -}}
 {{- range $name := $names -}}
 {{- $models := $.Values.languageModels.models -}}
 {{- if not (or (hasKey $models $name) (hasKey $models (regexReplaceAll "-(micro|lite|pro|claude)$" $name ""))) -}}
-{{- fail (printf "languageModels.tasks.%s names %s, and languageModels.models has none of that name; there are: %s" $task $name (keys $models | sortAlpha | join ", ")) -}}
+{{- fail (printf "languageModels.tasks.%s names %s, which is not in languageModels.models; available models: %s" $task $name (keys $models | sortAlpha | join ", ")) -}}
 {{- end -}}
 {{- $embeds := hasSuffix "-embeddings" (dig $name "type" "" $models) -}}
 {{- if ne $embeds (eq $task "compare") -}}
-{{- fail (printf "languageModels.tasks.%s names %s, which %s" $task $name (ternary "compares texts, and writes none" "compares no texts; name a model whose type ends in -embeddings" $embeds)) -}}
+{{- fail (printf "languageModels.tasks.%s names %s, which %s" $task $name (ternary "is an embedding model and cannot generate text" "is not an embedding model; use a model whose type ends in -embeddings" $embeds)) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
 {{- with .Values.notifications -}}
 {{- if and .tokenSecret.name (not .urlSecret.name) -}}
-{{- fail "notifications.tokenSecret.name is set and notifications.urlSecret.name is not: nobody would be told with it; name the Secret with the address" -}}
+{{- fail "notifications.tokenSecret.name is set and notifications.urlSecret.name is not; set it to the Secret with the webhook URL" -}}
 {{- end -}}
 {{- end -}}

@@ -1,5 +1,5 @@
 {{- if .Values.notifications.destinations }}
-# Where messages go. Addresses and tokens are in Secrets, which are mounted beside it.
+# Notification destinations. URLs and tokens are mounted from Secrets into the same directory.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,5 +1,5 @@
 {{- if and .Values.podDisruptionBudgets.enabled (not .Values.allInOne.enabled) }}
-# One voter at a time: four of six must agree, and a drained node must not take three of them.
+# Evict one agent at a time, so that a drain cannot break the quorum of four out of six.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -9,7 +9,7 @@ metadata:
     {{- include "incident-commander.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # One that does not work anyway must not keep a node from being drained.
+  # An unhealthy pod must not block a drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:
@@ -27,7 +27,7 @@ metadata:
     {{- include "incident-commander.labels" $ | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # One that does not work anyway must not keep a node from being drained.
+  # An unhealthy pod must not block a drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -1,5 +1,5 @@
 {{- if .Values.languageModels.models }}
-# Which language models may explain Incidents, and what they may cost. API keys are in Secrets, which are mounted beside it.
+# Language models and their budgets. API keys are mounted from Secrets into the same directory.
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -6,7 +6,7 @@
 {{- end -}}
 {{- with .Values.networkPolicies }}
 {{- if .enabled }}
-# Every pod of the release: metrics may be read, DNS and the API server may be asked, nothing else. The policies add up.
+# Baseline for all pods: allow metrics scrapes and egress to DNS and the API server. The policies below add to it.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -80,7 +80,7 @@ spec:
               {{- include "incident-commander.selector" $ | nindent 14 }}
       {{- end }}
 ---
-# Who asks Prometheus: the coordinator and the agents.
+# Egress to Prometheus, for the coordinator and the agents.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -114,7 +114,7 @@ spec:
 {{- with .prometheusIngress }}
 {{- if .namespace }}
 ---
-# Where Prometheus lets only chosen pods in: these as well. Policies add up.
+# Admit the operator's pods to a Prometheus that restricts ingress. NetworkPolicies are additive.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -142,7 +142,7 @@ spec:
 {{- range $name, $outside := dict "audit" $sinks "language-models" $models "notifications" $people }}
 {{- if $outside.used }}
 ---
-# Who tells people, brings sinks the record, and asks language models: the coordinator. Addresses may be in Secrets, which nothing here can read.
+# Coordinator egress to notification destinations, audit sinks and language models. The chart cannot read URLs in Secrets.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -182,7 +182,7 @@ spec:
     {{- if and (has .type (list "bedrock" "bedrock-agent" "bedrock-embeddings" "dynamodb" "kinesis" "q-business" "s3" "ses" "sns")) (not .credentialsFile) }}{{ $_ := set $role "needed" true }}{{ end }}
     {{- end }}
     {{- if $role.needed }}
-    # Who has no credentials of its own gets those of its role from the agent of EKS Pod Identity, on its node.
+    # Without static credentials, AWS clients get theirs from the EKS Pod Identity agent on the node.
     - ports: [{port: 80, protocol: TCP}]
       to:
         - ipBlock: {cidr: 169.254.170.23/32}
@@ -191,7 +191,7 @@ spec:
 {{- end }}
 {{- end }}
 ---
-# The chart's own test asks every pod of the release how it is.
+# The `helm test` pod checks the readiness of every pod in the release.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,4 +1,4 @@
-{{- /* The files are plain Prometheus rules, with Prometheus' own templates in them: they are put in as they are. */ -}}
+{{- /* The rule files contain Prometheus templates, so they are included without Helm templating. */ -}}
 {{- with .Values.prometheusRule }}
 {{- range $name, $wanted := dict "self" .enabled "workloads" .workloads.enabled }}
 {{- if $wanted }}

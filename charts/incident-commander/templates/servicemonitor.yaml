@@ -21,12 +21,12 @@ spec:
       {{- with .interval }}
       interval: {{ . }}
       {{- end }}
-    {{- /* The gateway alone has its own port; all in one pod they share a registry, which must not be counted twice. */}}
+    {{- /* Only a standalone gateway is scraped on its own port. In all-in-one mode that would scrape the shared registry twice. */}}
     {{- if not $.Values.allInOne.enabled }}
     - port: http
       {{- if include "incident-commander.gatewayTls" $ }}
       scheme: https
-      # Each pod is asked by its address; the certificate names the Service.
+      # Pods are scraped by IP address, but the certificate is issued for the Service name.
       tlsConfig:
         serverName: gateway.{{ $.Release.Namespace }}
         {{- with .gatewayCaKey }}

@@ -1,4 +1,4 @@
-# Alertmanager posts to this one.
+# The Service that Alertmanager posts to.
 apiVersion: v1
 kind: Service
 metadata:
@@ -19,7 +19,7 @@ spec:
   ports:
     - {name: http, port: {{ .Values.gateway.service.port }}, targetPort: http}
 ---
-# Names every pod that has metrics, for Prometheus; the gateway has its own on its own port.
+# Lets Prometheus discover every pod that exposes metrics. The gateway serves its metrics on its own port.
 apiVersion: v1
 kind: Service
 metadata:

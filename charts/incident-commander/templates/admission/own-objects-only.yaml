@@ -1,7 +1,6 @@
-# RBAC cannot restrict a create by name. Coordinator, executor and agents may each write the Lease that is named as their
-# ServiceAccount, the executor the ConfigMaps of the circuit breaker and of past attempts, the coordinator the records of
-# ended Incidents and the costs of language models, and an agent those of its journal of changes: no other Lease or
-# ConfigMap.
+# RBAC cannot restrict create by name. This policy limits each component to the Lease named after its ServiceAccount, and to
+# its own ConfigMaps: circuit breaker and past attempts (executor), Incident records and language model costs (coordinator),
+# change journal (agents).
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -36,7 +35,7 @@ spec:
         request.resource.resource != 'leases' ||
         (request.namespace == '{{ .Release.Namespace }}' && variables.name == variables.account)
       reason: Forbidden
-      message: of Leases each identity may write its own only, in namespace {{ .Release.Namespace }}
+      message: each component may only write its own Lease in namespace {{ .Release.Namespace }}
       messageExpression: >-
         variables.account + ' may write one Lease only: {{ .Release.Namespace }}/' + variables.account
     - expression: >-
@@ -54,9 +53,9 @@ spec:
         variables.name.startsWith('incident-commander-changes-' + variables.account.replace('agent-', '') + '-'))))
       reason: Forbidden
       message: >-
-        of ConfigMaps the executor may write incident-commander-circuit-breaker and incident-commander-attempts in
-        {{ .Release.Namespace }} only, the coordinator the records of ended Incidents and the costs of language models, an
-        agent those of its own journal of changes, and the gateway none
+        each component may only write its own ConfigMaps in {{ .Release.Namespace }}: incident-commander-circuit-breaker and
+        incident-commander-attempts (executor), Incident records and language model costs (coordinator), its own change
+        journal (agent), none (gateway)
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,9 +1,8 @@
-# What the hook's rights allow beyond what it is for. RBAC cannot restrict a create by name: with the right to create
-# Secrets comes the token of every ServiceAccount of this namespace (a Secret of type service-account-token gets one), and
-# with the right to create Agents voters that nobody counts on.
-# In force before the hook has any right, and for as long as the release is there. An upgrade deletes and renews it, when the
-# rights that an interrupted Helm may have left are gone (withdrawal.yaml). Helm leaves hooks behind at uninstall: hence the
-# same two once more, which Helm deletes after it has uninstalled everything else.
+# Restricts the setup hook, because RBAC cannot restrict create by name. Permission to create Secrets would expose every
+# ServiceAccount token in this namespace (through the type service-account-token), and permission to create Agents would
+# allow extra voters. The policy is installed before the hook's permissions and stays for the life of the release. An
+# upgrade recreates it after revoking permissions left by an interrupted Helm run (withdrawal.yaml). Helm does not delete
+# hooks on uninstall, so the policy and binding are rendered again as hooks that Helm deletes last.
 {{- define "incident-commander.setupAdmission" }}
 {{- $roles := splitList " " (include "incident-commander.roles" .root) }}
 {{- $crds := splitList " " (include "incident-commander.crds" .root) }}
@@ -52,13 +51,13 @@ spec:
         (!has(object.metadata.annotations) ||
         object.metadata.annotations.all(key, !key.startsWith('kubernetes.io/service-account'))))
       reason: Forbidden
-      message: the setup hook may make Secrets of type Opaque only, and none that a ServiceAccount's token is put into
+      message: the setup hook may create Secrets of type Opaque only, and no ServiceAccount token Secrets
     - expression: >-
         !variables.isSecret || request.operation != 'CREATE' || (request.namespace == '{{ .root.Release.Namespace }}' &&
         object.metadata.name in [{{ range $i, $role := $roles }}{{ if $i }}, {{ end }}'agent-{{ $role }}-key'{{ end }}])
       reason: Forbidden
-      message: the setup hook may make the Secrets agent-ROLE-key of the six agents only, in namespace {{ .root.Release.Namespace }}
-    # A conversion webhook would be shown every object of the kind.
+      message: the setup hook may create the Secrets agent-ROLE-key of the six agents only, in namespace {{ .root.Release.Namespace }}
+    # A conversion webhook would receive every object of the kind.
     - expression: >-
         !variables.isDefinition || !(request.operation in ['CREATE', 'UPDATE']) ||
         (object.metadata.name in [{{ range $i, $crd := $crds }}{{ if $i }}, {{ end }}'{{ $crd }}.incidentcommander.io'{{ end }}] &&
@@ -71,7 +70,7 @@ spec:
         object.spec.role == object.metadata.name)
       reason: Forbidden
       message: the setup hook may write the six Agents only, each with the role that it is named after
-    # A finalizer would keep what people delete, an owner that is not there would have the garbage collector delete it.
+    # A finalizer would block deletion, and a dangling ownerReference would get the object garbage-collected.
     - expression: >-
         request.operation == 'CREATE' ? !has(object.metadata.finalizers) && !has(object.metadata.ownerReferences) :
         request.operation != 'UPDATE' || (

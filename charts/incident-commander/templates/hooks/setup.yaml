@@ -1,7 +1,7 @@
-# Before anything else is installed or upgraded: the CRDs as this version needs them, and a signing key for each agent
-# that has none. The keys are made in the cluster and are in no value, no manifest and no release; those that are there
-# are kept. The rights end with the hook: Helm deletes them when it has succeeded, and when it has failed too. What they
-# allow beyond need is refused by the policy in admission.yaml, and the hook begins by proving that it is.
+# Runs before install and upgrade: updates the CRDs and creates a signing key for each agent that has none. Keys are
+# generated in the cluster and never appear in values, manifests or the release. Helm deletes the hook's permissions whether
+# it succeeds or fails. The policy in admission.yaml restricts them further, and the hook first checks that this policy is
+# enforced.
 {{- $hook := dict "helm.sh/hook" "pre-install,pre-upgrade" "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $before := merge (dict "helm.sh/hook-weight" "-5") $hook }}
 {{- $crds := list }}
@@ -35,7 +35,7 @@ rules:
     resources: [customresourcedefinitions]
     verbs: [create]
   {{- end }}
-  # Are the CRDs of this version?{{ if .Values.crds.install }} If not, bring them to it.{{ end }}
+  # Check that the CRDs match this version.{{ if .Values.crds.install }} Update them if not.{{ end }}
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     resourceNames: [{{ join ", " $crds }}]
@@ -44,7 +44,7 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [agents]
     verbs: [create]
-  # The public halves of the keys. Nobody else may write them.
+  # Register the public keys. No other component may write them.
   - apiGroups: [incidentcommander.io]
     resources: [agents]
     resourceNames: [{{ join ", " (sortAlpha $roles) }}]
@@ -81,7 +81,7 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-  # Is there a key, and which? None is ever changed here.
+  # Read existing keys. The hook never modifies them.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: [{{ range $i, $role := sortAlpha $roles }}{{ if $i }}, {{ end }}agent-{{ $role }}-key{{ end }}]

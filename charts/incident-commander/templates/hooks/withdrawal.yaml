@@ -1,6 +1,6 @@
-# A Helm that is interrupted cleans up nothing: the hook's rights stay, and its Job goes on. So before the policy that holds
-# them (admission.yaml) is renewed or deleted, each of them is replaced by one of the same name that grants nothing: Helm
-# deletes an object of that name before it makes the hook's. With a new ServiceAccount a token of the old one is void.
+# An interrupted Helm run leaves the hook's permissions in place and its Job running. Before the policy that restricts them
+# (admission.yaml) is recreated or deleted, each object is replaced by one of the same name that grants nothing. This works
+# because Helm deletes the existing object before creating a hook. Recreating the ServiceAccount invalidates its old tokens.
 {{- $withdrawn := dict "helm.sh/hook" "pre-install,pre-upgrade,post-delete" "helm.sh/hook-weight" "-20"
   "helm.sh/hook-delete-policy" "before-hook-creation,hook-succeeded" }}
 {{- $last := merge (dict "helm.sh/hook" "post-delete" "helm.sh/hook-weight" "-15") $withdrawn }}
@@ -47,8 +47,7 @@ metadata:
     {{- toYaml $withdrawn | nindent 4 }}
 automountServiceAccountToken: false
 ---
-# Complete as soon as it is made: no Pod of it is ever started. Before an upgrade Helm deletes the old Job with the new
-# one of setup.yaml.
+# This Job completes immediately without starting a pod. On upgrade, the Job in setup.yaml replaces the old one instead.
 apiVersion: batch/v1
 kind: Job
 metadata:

@@ -1,6 +1,5 @@
-# What the enabled actions write. The executor does it, with a certificate; the verification agent may try it: the
-# admission policy agents-dry-run-only refuses every one of its requests that is not a dry-run.
-# Made of files/actions.yaml of the chart, for the actions that its values enable.
+# Write permissions for the enabled actions, generated from the chart's files/actions.yaml. The executor uses them to apply
+# certified plans. The admission policy agents-dry-run-only limits the verification agent to dry runs.
 {{- with .Values.actions }}
 {{- if and .DrainNode (not (and .CordonNode .UncordonNode)) }}
 {{- fail "actions.DrainNode cordons the node, and is undone by uncordoning it: set actions.CordonNode=true and actions.UncordonNode=true as well, or actions.DrainNode=false" }}

@@ -1,6 +1,6 @@
-# The six agents look and speak. What all of them read, and the two annotations by which each of them speaks.
-# That a Secret or a key of one is missing is told by the kubelet's events and waiting messages: no agent reads Secrets.
-# Rules are in alphabetical order of group and resource; each says why it is there.
+# Permissions shared by the six agents: read evidence, and write their statement and vote annotations. Agents do not read
+# Secrets; they detect missing Secrets and keys from kubelet Events and container waiting messages.
+# Rules are sorted by API group and resource, each with its purpose.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -9,12 +9,12 @@ metadata:
     {{- include "incident-commander.labels" . | nindent 4 }}
 rules:
   {{- if (.Values.actions).RevertChange }}
-  # What was changed, and what is to stand there again, each voter sees for itself.
+  # Each agent independently checks what changed and which values a revert restores.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list]
   {{- end }}
-  # Evidence: what runs where, what happened to it, and what it may use.
+  # Evidence: pod placement, Events and resource limits.
   - apiGroups: [""]
     resources: [events, limitranges, namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods, resourcequotas, services]
     verbs: [get, list]
@@ -22,7 +22,7 @@ rules:
   - apiGroups: [apps]
     resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets]
     verbs: [get, list]
-  # Evidence: who scales.
+  # Evidence: autoscalers.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list]
@@ -30,19 +30,19 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs, jobs]
     verbs: [get, list]
-  # Evidence: what stands behind a service.
+  # Evidence: Service backends.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list]
-  # Who else votes, what is allowed, what could be done.
+  # Voters, policies and Runbooks.
   - apiGroups: [incidentcommander.io]
     resources: [agents, remediationpolicies, runbooks]
     verbs: [get, list]
-  # To speak: admission holds each agent to its own two annotations. Never status: that is a subresource.
+  # Publish statements and votes. Admission limits each agent to its own annotations. No access to the status subresource.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [get, list, patch, watch]
-  # Evidence: what lies between a client and a pod.
+  # Evidence: the network path from a client to a pod.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]
     verbs: [get, list]
@@ -50,11 +50,11 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list]
-  # Evidence: who is preempted by whom.
+  # Evidence: priorities and preemption.
   - apiGroups: [scheduling.k8s.io]
     resources: [priorityclasses]
     verbs: [get, list]
-  # Evidence: can a volume grow?
+  # Evidence: support for volume expansion.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
@@ -86,7 +86,7 @@ metadata:
   labels:
     {{- include "incident-commander.labels" $ | nindent 4 }}
 rules:
-  # The circuit breaker and past attempts: what would not be carried out is not proposed and not voted for.
+  # Read the circuit breaker and past attempts, to avoid proposing or approving a plan that the executor would refuse.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-circuit-breaker, incident-commander-attempts]

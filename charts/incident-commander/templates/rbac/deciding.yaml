@@ -1,7 +1,6 @@
 {{- with .Values.notifications.people }}
-# Who decides by a button in a chat is written as that person, whom the API server then judges as it does any other. So the
-# coordinator may act in the name of those who are listed, and of nobody else. Groups are not among it: what is bound to a
-# group of theirs does not count.
+# A decision made with a chat button is written by impersonating the user, so normal authorization applies. The coordinator
+# may impersonate only the listed users. It cannot impersonate groups, so group bindings do not apply.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -20,7 +19,7 @@ metadata:
   labels:
     {{- include "incident-commander.labels" $ | nindent 4 }}
 rules:
-  # RBAC cannot say for what: whatever is bound to these names can be done in them.
+  # RBAC cannot scope impersonation: this grants every permission bound to these users.
   - apiGroups: [""]
     resources: [users]
     resourceNames:

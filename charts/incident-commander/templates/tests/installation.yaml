@@ -1,4 +1,4 @@
-# `helm test`: is every part there, and does each do its work?
+# `helm test`: checks that every component is running and ready.
 apiVersion: v1
 kind: Pod
 metadata:

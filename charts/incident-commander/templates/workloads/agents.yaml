@@ -3,7 +3,7 @@
 {{- $own := index $.Values.agents $role }}
 {{- $settings := dict "replicas" $.Values.agents.replicas "resources" ($own.resources | default $.Values.agents.resources) }}
 ---
-# Its key is mounted by this agent alone. The Secret is made by the hook, before anything else is.
+# Each agent mounts only its own key. The setup hook creates the Secret first.
 {{ include "incident-commander.deployment" (dict
   "root" $ "component" (printf "agent-%s" $role) "settings" $settings "args" (list "agent" $role)
   "ports" (dict "metrics" 8081) "port" 8081 "scheme" "HTTP"

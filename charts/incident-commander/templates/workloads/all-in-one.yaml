@@ -1,6 +1,6 @@
 {{- if .Values.allInOne.enabled }}
-# For development: one pod, one fault domain. Whoever takes it over has all six keys, and the right to act as anybody of
-# the nine; the votes prove nothing.
+# For development: one pod, one fault domain. Compromising it exposes all six keys and all nine identities, so votes are not
+# independent.
 {{- $parts := include "incident-commander.gatewayParts" . | fromYaml }}
 {{- $told := include "incident-commander.notificationParts" . | fromYaml }}
 {{- $secrets := list }}
@@ -38,7 +38,7 @@ metadata:
   labels:
     {{- include "incident-commander.labels" . | nindent 4 }}
 rules:
-  # It acts as each of the nine in turn, and is held to what they may.
+  # The pod impersonates each component's ServiceAccount and is limited to that account's permissions.
   - apiGroups: [""]
     resources: [serviceaccounts]
     resourceNames:
@@ -66,7 +66,7 @@ subjects:
     name: all-in-one
     namespace: {{ .Release.Namespace }}
 ---
-# To watch Incidents, which it does once for all of them and as itself.
+# A single Incident watch, under the pod's own identity, serves all components.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

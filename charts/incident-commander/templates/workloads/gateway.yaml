@@ -1,6 +1,6 @@
 {{- if not .Values.allInOne.enabled }}
 {{- $parts := include "incident-commander.gatewayParts" . | fromYaml }}
-# After it was asked to end it takes no new connections, while the Service may still send some for a moment: hence the sleep.
+# The gateway stops accepting connections on SIGTERM. The preStop sleep gives the Service time to stop routing to it.
 {{ include "incident-commander.deployment" (dict
   "root" . "component" "gateway" "settings" .Values.gateway "args" (list "gateway")
   "ports" (dict "http" 8080) "port" 8080 "scheme" (include "incident-commander.gatewayScheme" .)
