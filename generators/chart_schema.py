@@ -1,4 +1,4 @@
-"""`python -m generators.chart_schema`: write into values.schema.json what each product can be told."""
+"""`python -m generators.chart_schema`: write the options of each integration into values.schema.json."""
 
 from __future__ import annotations
 
@@ -14,19 +14,20 @@ FILE = CHART / "values.schema.json"
 
 
 def with_products(schema: dict[str, Any]) -> dict[str, Any]:
-    """The schema with the types of destinations, sinks, models and guardrails, and the options of each."""
-    made = {
-        "destination": _one_of(destinations.DRIVERS),
-        "eventSink": _one_of(event_sinks.DRIVERS),
-        "languageModel": _one_of(llm.DRIVERS),
-        "guardrail": _one_of(llm.GUARDRAILS),
+    """Return the schema with definitions for all destination, sink, model and guardrail types."""
+    definitions = {
+        "destination": _build_drivers_schema(destinations.DRIVERS),
+        "eventSink": _build_drivers_schema(event_sinks.DRIVERS),
+        "languageModel": _build_drivers_schema(llm.DRIVERS),
+        "guardrail": _build_drivers_schema(llm.GUARDRAILS),
     }
-    return {**schema, "$defs": {**schema["$defs"], **made}}
+    return {**schema, "$defs": {**schema["$defs"], **definitions}}
 
 
-def _one_of(drivers: Mapping[str, Driver[Any]]) -> dict[str, Any]:
+def _build_drivers_schema(drivers: Mapping[str, Driver[Any]]) -> dict[str, Any]:
     options = [
-        {"if": {"properties": {"type": {"const": name}}}, "then": _options(driver)} for name, driver in drivers.items()
+        {"if": {"properties": {"type": {"const": name}}}, "then": _build_options_schema(driver)}
+        for name, driver in drivers.items()
     ]
     secret = {
         "type": ["string", "object"],
@@ -45,12 +46,14 @@ def _one_of(drivers: Mapping[str, Driver[Any]]) -> dict[str, Any]:
     }
 
 
-def _options(driver: Driver[Any]) -> dict[str, Any]:
-    """What one product knows, and what it cannot do without."""
-    needs = [one for one in driver.needs if "|" not in one]
-    known = {"propertyNames": {"enum": ["type", *driver.settings]}, "required": ["type", *needs]}
-    either = [{"anyOf": [{"required": [name]} for name in one.split("|")]} for one in driver.needs if "|" in one]
-    return {**known, "allOf": either} if either else known
+def _build_options_schema(driver: Driver[Any]) -> dict[str, Any]:
+    """Return the schema for a driver's allowed and required options."""
+    required = [option for option in driver.needs if "|" not in option]
+    schema = {"propertyNames": {"enum": ["type", *driver.settings]}, "required": ["type", *required]}
+    either = [
+        {"anyOf": [{"required": [name]} for name in option.split("|")]} for option in driver.needs if "|" in option
+    ]
+    return {**schema, "allOf": either} if either else schema
 
 
 if __name__ == "__main__":

@@ -15,50 +15,55 @@ from charts.helm import CHART
 
 README = CHART / "README.md"
 _BEGIN, _END = "<!-- values: made by `make manifests` of values.yaml -->\n", "<!-- end of values -->"
-_DESCRIBED = "# -- "
+_DESCRIPTION_PREFIX = "# -- "
 
 
 def rows(text: str) -> list[tuple[str, str, str]]:
-    """Path, default as JSON, and description of each described value. Raises ValueError for one without."""
-    lines, found = text.splitlines(), []
+    """Return the path, JSON default and description of each value. Raises ValueError for an undocumented one."""
+    lines, entries = text.splitlines(), []
 
     def visit(node: yaml.MappingNode, path: str) -> None:
         for key, value in node.value:
             where = f"{path}{key.value}"
             above = lines[key.start_mark.line - 1].strip() if key.start_mark.line else ""
-            if above.startswith(_DESCRIBED):
+            if above.startswith(_DESCRIPTION_PREFIX):
                 default = json.dumps(yaml.safe_load(yaml.serialize(value)))
-                found.append((where, default, above.removeprefix(_DESCRIBED)))
+                entries.append((where, default, above.removeprefix(_DESCRIPTION_PREFIX)))
             elif isinstance(value, yaml.MappingNode) and value.value:
                 visit(value, f"{where}.")
             else:
-                raise ValueError(f"values.yaml, line {key.start_mark.line + 1}: {where} has no `{_DESCRIBED}` above it")
+                raise ValueError(
+                    f"values.yaml, line {key.start_mark.line + 1}: {where} has no `{_DESCRIPTION_PREFIX}` above it"
+                )
 
     root = yaml.compose(text)
     assert isinstance(root, yaml.MappingNode)
     visit(root, "")
-    return found
+    return entries
 
 
 def table(text: str) -> str:
-    """The rows as Markdown."""
+    """Render the values as a Markdown table."""
     lines = ["| value | default | meaning |", "|---|---|---|"]
-    lines += [f"| `{path}` | `{_escaped(default)}` | {_escaped(said)} |" for path, default, said in rows(text)]
+    lines += [
+        f"| `{path}` | `{_escape_cell(default)}` | {_escape_cell(description)} |"
+        for path, default, description in rows(text)
+    ]
     return "\n".join(lines) + "\n"
 
 
 def with_table(readme: str, values: str) -> str:
-    """The README with a fresh table."""
+    """Return the README with its values table regenerated."""
     pattern = re.compile(re.escape(_BEGIN) + ".*?" + re.escape(_END), re.DOTALL)
     return pattern.sub(lambda _: _BEGIN + table(values) + _END, readme)
 
 
-def _escaped(text: str) -> str:
+def _escape_cell(text: str) -> str:
     return text.replace("|", "\\|")
 
 
 def write(chart: Path = CHART) -> None:
-    """Renew the table."""
+    """Update the values table in the chart's README."""
     readme = chart / "README.md"
     readme.write_text(with_table(readme.read_text(), (chart / "values.yaml").read_text()))
 

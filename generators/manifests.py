@@ -15,8 +15,8 @@ from charts.helm import ROOT, HelmError, template
 DEPLOY = ROOT / "deploy"
 FOLDERS = ("admission", "rbac")
 _SOURCE = re.compile(r"^---\n# Source: incident-commander/templates/(.+)\n", re.MULTILINE)
-# What only Helm can say of an object.
-_HELMS_OWN = re.compile(
+# Labels that apply only to Helm releases.
+_HELM_LABELS = re.compile(
     r"^ *(helm\.sh/chart|app\.kubernetes\.io/(name|instance|version|managed-by)): .*\n", re.MULTILINE
 )
 _GENERATED = "# Made by `make manifests` of charts/incident-commander/templates/{}: edit that one.\n"
@@ -30,31 +30,31 @@ resources:
 
 
 def wanted() -> dict[str, str]:
-    """Text of each file by its path below deploy/. Raises HelmError."""
+    """Render the expected files, keyed by path relative to deploy/. Raises HelmError."""
     files: dict[str, list[str]] = {}
     parts = _SOURCE.split(template())
     for name, text in zip(parts[1::2], parts[2::2], strict=True):
         if name.split("/")[0] in FOLDERS:
-            files.setdefault(name, []).append(_HELMS_OWN.sub("", text).strip() + "\n")
-    found = {name: _GENERATED.format(name) + "---\n".join(texts) for name, texts in sorted(files.items())}
-    listed = "".join(f"  - {name}\n" for name in found)
-    return {**found, "kustomization.yaml": _KUSTOMIZATION + listed}
+            files.setdefault(name, []).append(_HELM_LABELS.sub("", text).strip() + "\n")
+    manifests = {name: _GENERATED.format(name) + "---\n".join(texts) for name, texts in sorted(files.items())}
+    resources = "".join(f"  - {name}\n" for name in manifests)
+    return {**manifests, "kustomization.yaml": _KUSTOMIZATION + resources}
 
 
 def stored() -> dict[str, str]:
-    """What is in deploy/ of that."""
+    """Read the generated files that are currently in deploy/."""
     files = [DEPLOY / "kustomization.yaml", *(f for folder in FOLDERS for f in (DEPLOY / folder).rglob("*.yaml"))]
     return {str(file.relative_to(DEPLOY)): file.read_text() for file in files if file.exists()}
 
 
 def write() -> None:
-    """Make deploy/ say what the chart says, and say which files that changed."""
-    now, before = wanted(), stored()
-    for name in before.keys() - now.keys():
+    """Regenerate deploy/ from the chart and print the files that changed."""
+    expected, current = wanted(), stored()
+    for name in current.keys() - expected.keys():
         (DEPLOY / name).unlink()
         print(f"deploy/{name}: removed")
-    for name, text in now.items():
-        if before.get(name) != text:
+    for name, text in expected.items():
+        if current.get(name) != text:
             path: Path = DEPLOY / name
             path.parent.mkdir(parents=True, exist_ok=True)
             path.write_text(text)

@@ -23,22 +23,22 @@ _FONTS = re.compile(r"@font-face \{.*?\}\s*", re.DOTALL)
 
 
 def headlines() -> list[Text]:
-    """Lines of the demo that are not indented, with an empty one before each incident."""
-    written = io.StringIO()
+    """Return the demo's unindented lines, with a blank line before each incident."""
+    output = io.StringIO()
     with capture_logs():
-        show(Console(file=written, width=_WIDTH, highlight=False, force_terminal=True, color_system="truecolor"), SEED)
-    lines = [Text.from_ansi(line) for line in written.getvalue().splitlines()]
-    kept: list[Text] = []
+        show(Console(file=output, width=_WIDTH, highlight=False, force_terminal=True, color_system="truecolor"), SEED)
+    lines = [Text.from_ansi(line) for line in output.getvalue().splitlines()]
+    headings: list[Text] = []
     for line in lines:
         if line.plain.startswith(" ") and "──" in line.plain:
-            kept += [Text(), line]
+            headings += [Text(), line]
         elif line.plain.strip() and not line.plain.startswith(" "):
-            kept.append(line)
-    return kept
+            headings.append(line)
+    return headings
 
 
 def picture() -> str:
-    """Rich's own export, without the fonts that it would load from elsewhere."""
+    """Export the demo as SVG, without Rich's external font references."""
     console = Console(file=io.StringIO(), width=_WIDTH, record=True, highlight=False)
     for line in (*headlines(), Text()):
         console.print(line, no_wrap=True, crop=True)

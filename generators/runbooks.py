@@ -1,6 +1,6 @@
-"""The runbooks that hand over to people, made from the advice in the records of causes.
+"""Generator for the escalation Runbooks, based on each cause's advice.
 
-``python -m generators.runbooks`` writes them (``make generate``).
+Run ``python -m generators.runbooks`` or ``make generate``.
 """
 
 from __future__ import annotations
@@ -35,25 +35,25 @@ spec:
 
 
 def runbooks() -> dict[str, str]:
-    """Each file's name with its text."""
+    """Return the content of each Runbook, by file name."""
     causes: dict[Advice, list[Cause]] = {}
     for cause in Cause:
         causes.setdefault(cause.record.advice, []).append(cause)
-    return {f"escalate-{advice.name}.yaml": _runbook(advice, of) for advice, of in causes.items()}
+    return {f"escalate-{advice.name}.yaml": _render_runbook(advice, matching) for advice, matching in causes.items()}
 
 
-def _runbook(advice: Advice, causes: list[Cause]) -> str:
+def _render_runbook(advice: Advice, causes: list[Cause]) -> str:
     match = fill(f"    causes: [{', '.join(causes)}]", width=115, subsequent_indent=" " * 6)
     return _RUNBOOK.format(name=f"escalate-{advice.name}", reason=advice.reason, causes=match, message=advice.message)
 
 
 def write() -> None:
-    """Write them, and remove those of advice that is no longer given."""
-    made = runbooks()
+    """Write the escalation Runbooks and delete obsolete ones."""
+    files = runbooks()
     for file in FOLDER.glob("escalate-*.yaml"):
-        if file.name not in made:
+        if file.name not in files:
             file.unlink()
-    for name, text in made.items():
+    for name, text in files.items():
         (FOLDER / name).write_text(text, encoding="utf-8")
 
 

@@ -1,1 +1,1 @@
-"""What a release consists of, made of the last commit. Nothing imports it."""
+"""Tooling that builds release artefacts from HEAD. The product does not import it."""

@@ -1,4 +1,4 @@
-"""`python -m release [PART...]`: make parts of a release, or all of it, in dist/."""
+"""`python -m release [PART...]`: build some or all release artefacts into dist/."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from release.notes import notes
 from release.source import ROOT, ReleaseError, Source, git, last_commit
 
 
-def _notes(_source: Source, to: Path) -> Path:
-    made = to / "NOTES.md"
-    made.write_text(notes())
-    return made
+def _write_notes(_source: Source, to: Path) -> Path:
+    path = to / "NOTES.md"
+    path.write_text(notes())
+    return path
 
 
 PARTS: dict[str, Callable[[Source, Path], Path]] = {
@@ -24,23 +24,23 @@ PARTS: dict[str, Callable[[Source, Path], Path]] = {
     "chart": artefacts.chart,
     "sbom": artefacts.sbom,
     "image": artefacts.image,
-    "notes": _notes,
+    "notes": _write_notes,
 }
 
 
 def main() -> int:
-    """Exit code 1 when a part could not be made."""
-    parser = argparse.ArgumentParser(prog="python -m release", description="Make a release of the last commit.")
-    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; none: all, and checksums")
+    """Build the requested artefacts. Return 1 if a build fails."""
+    parser = argparse.ArgumentParser(prog="python -m release", description="Build release artefacts from HEAD.")
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"{', '.join(PARTS)}; default: all, with checksums")
     parser.add_argument("--tag", help="fail unless this is the tag of the version in pyproject.toml")
-    parser.add_argument("--to", type=Path, default=ROOT / "dist", help="the folder; emptied first when all is made")
+    parser.add_argument("--to", type=Path, default=ROOT / "dist", help="output directory; emptied before a full build")
     options = parser.parse_args()
     if unknown := set(options.parts) - set(PARTS):
-        parser.error(f"no such part: {', '.join(sorted(unknown))}; there are {', '.join(PARTS)}")
+        parser.error(f"no such part: {', '.join(sorted(unknown))}; choose from {', '.join(PARTS)}")
     to: Path = options.to.resolve()
     try:
         if git("status", "--porcelain"):
-            print("There are changes that are not committed. They are not in what is made now.", file=sys.stderr)
+            print("Warning: uncommitted changes are not included in the release.", file=sys.stderr)
         with last_commit() as source:
             if options.tag not in (None, f"v{source.version}"):
                 raise ReleaseError(f"the tag is {options.tag}, and pyproject.toml has version {source.version}")

@@ -1,4 +1,4 @@
-"""Each function makes one file of a release. The same commit gives the same wheel and the same chart, to the byte."""
+"""Builders for release artefacts. The wheel and the chart are reproducible byte for byte."""
 
 from __future__ import annotations
 
@@ -21,26 +21,26 @@ CHECKSUMS = "SHA256SUMS"
 
 
 def wheel(source: Source, to: Path) -> Path:
-    """The Python package."""
+    """Build the Python wheel."""
     epoch = {"SOURCE_DATE_EPOCH": str(source.seconds)}
     _run([sys.executable, "-m", "hatchling", "build", "--target=wheel", f"--directory={to}"], source.folder, epoch)
     return to / f"{NAME.replace('-', '_')}-{source.version}-py3-none-any.whl"
 
 
 def chart(source: Source, to: Path) -> Path:
-    """The Helm chart. Helm checks and packs it; only since 4.3 can it keep the time of packing out of the archive."""
-    made = to / f"{NAME}-{source.version}.tgz"
+    """Package the Helm chart and normalise its timestamps, which Helm before 4.3 cannot do."""
+    archive = to / f"{NAME}-{source.version}.tgz"
     with TemporaryDirectory() as scratch:
         try:
             helm("package", str(source.folder / "charts" / NAME), "--destination", scratch)
         except HelmError as error:
             raise ReleaseError(str(error)) from error
-        without_times(Path(scratch) / made.name, made, source.seconds)
-    return made
+        without_times(Path(scratch) / archive.name, archive, source.seconds)
+    return archive
 
 
 def without_times(packed: Path, to: Path, seconds: int) -> None:
-    """Pack the same files again, with one time for all of them."""
+    """Repack an archive with every modification time set to ``seconds``."""
     with (
         tarfile.open(packed) as old,
         to.open("wb") as file,
@@ -53,9 +53,9 @@ def without_times(packed: Path, to: Path, seconds: int) -> None:
 
 
 def sbom(source: Source, to: Path) -> Path:
-    """What is installed with the wheel, by the locks, as CycloneDX: versions, licences, who needs whom."""
-    made = to / f"{NAME}-{source.version}.cdx.json"
-    built = wheel(source, to)
+    """Generate a CycloneDX SBOM of the wheel and its locked dependencies."""
+    path = to / f"{NAME}-{source.version}.cdx.json"
+    wheel_path = wheel(source, to)
     uv = Path(sys.executable).with_name("uv")
     with TemporaryDirectory() as scratch:
         tools, application = Path(scratch) / "tools", Path(scratch) / "application"
@@ -63,40 +63,40 @@ def sbom(source: Source, to: Path) -> Path:
             _run([uv, "venv", "--quiet", f"--python={sys.executable}", environment])
             python = f"--python={environment}/bin/python"
             _run([uv, "pip", "sync", "--quiet", python, "--require-hashes", source.folder / "requirements" / lock])
-        found = [f"--find-links={built.parent}", f"{NAME}=={source.version}"]
-        _run([uv, "pip", "install", "--quiet", python, "--no-deps", "--no-index", *found])
+        wheel_args = [f"--find-links={wheel_path.parent}", f"{NAME}=={source.version}"]
+        _run([uv, "pip", "install", "--quiet", python, "--no-deps", "--no-index", *wheel_args])
         pyproject = f"--pyproject={source.folder / 'pyproject.toml'}"
-        output = ["--output-reproducible", f"--output-file={made}"]
+        output = ["--output-reproducible", f"--output-file={path}"]
         _run([tools / "bin" / "cyclonedx-py", "environment", pyproject, *output, application / "bin" / "python"])
-    return made
+    return path
 
 
 def image(source: Source, to: Path) -> Path:
-    """The container image, as `docker load` and `ctr images import` read it. It stays with its builder too."""
-    made, name = to / f"{NAME}-{source.version}-image.tar", f"{NAME}:{source.version}"
+    """Build the image and export it for `docker load` or `ctr images import`. The builder keeps its copy."""
+    archive, name = to / f"{NAME}-{source.version}-image.tar", f"{NAME}:{source.version}"
     labels = f"IMAGE_ARGS=VERSION={source.version} REVISION={source.commit}"
     _run(["make", "image", f"IMAGE={name}", labels], source.folder)
-    made.unlink(missing_ok=True)  # buildah adds to none that is there
+    archive.unlink(missing_ok=True)  # buildah cannot write to an existing archive
     if shutil.which("docker") and not subprocess.run(["docker", "info"], capture_output=True, check=False).returncode:
-        _run(["docker", "save", f"--output={made}", name])
+        _run(["docker", "save", f"--output={archive}", name])
     else:
-        _run(["buildah", "push", "--quiet", name, f"docker-archive:{made}:{name}"])
-    return made
+        _run(["buildah", "push", "--quiet", name, f"docker-archive:{archive}:{name}"])
+    return archive
 
 
 def checksums(to: Path) -> Path:
-    """For `sha256sum --check`, in the folder of the files."""
-    made = to / CHECKSUMS
+    """Write a checksum file for `sha256sum --check`."""
+    path = to / CHECKSUMS
     lines = []
     for file in sorted(to.iterdir()):
-        if file != made:
+        if file != path:
             with file.open("rb") as content:
                 lines.append(f"{hashlib.file_digest(content, 'sha256').hexdigest()}  {file.name}\n")
-    made.write_text("".join(lines))
-    return made
+    path.write_text("".join(lines))
+    return path
 
 
 def _run(command: Sequence[str | Path], folder: Path | None = None, env: Mapping[str, str] | None = None) -> None:
-    """Its output goes to standard error. Raises ReleaseError when it fails."""
+    """Run a command with its output on stderr. Raises ReleaseError if it fails."""
     if subprocess.run(command, cwd=folder, env={**os.environ, **(env or {})}, stdout=2, check=False).returncode:
-        raise ReleaseError(f"`{' '.join(map(str, command[:4]))} ...` failed; what it said is above")
+        raise ReleaseError(f"`{' '.join(map(str, command[:4]))} ...` failed; see its output above")

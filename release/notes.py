@@ -1,4 +1,4 @@
-"""Release notes, made of the subjects of commits: `component: what changes`."""
+"""Release notes, generated from commit subjects of the form `component: change`."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from pathlib import Path
 
 from release.source import ROOT, ReleaseError, git
 
-# What users get. A commit that changes nothing of it is no news for them.
+# Only commits that touch these shipped paths appear in the notes.
 _SHIPPED = (
     *("operator", "agents", "rehearsal", "crds", "runbooks"),
     *("charts/incident-commander", "deploy", "Dockerfile", "requirements/base.txt"),
@@ -15,9 +15,11 @@ _SHIPPED = (
 
 
 def notes(root: Path = ROOT) -> str:
-    """Markdown: what changed since the tag before this commit, by component."""
+    """Return the changes since the previous tag as Markdown, grouped by component."""
     if git("rev-parse", "--is-shallow-repository", root=root).strip() == b"true":
-        raise ReleaseError("this clone lacks older commits, which the notes are made of: git fetch --unshallow --tags")
+        raise ReleaseError(
+            "release notes need the full history, but this clone is shallow: git fetch --unshallow --tags"
+        )
     try:
         before = git("describe", "--tags", "--abbrev=0", "--match=v*", "HEAD^", root=root).decode().strip()
     except ReleaseError:

@@ -1,4 +1,4 @@
-"""The last commit as a folder of files: what is not committed gets into no release."""
+"""A clean export of HEAD, which keeps uncommitted changes out of releases."""
 
 from __future__ import annotations
 
@@ -16,35 +16,35 @@ ROOT = Path(__file__).resolve().parents[1]
 
 
 class ReleaseError(Exception):
-    """Why there is no release; the message says what to do."""
+    """A release could not be built."""
 
 
 @dataclass(frozen=True)
 class Source:
-    """The files of one commit, with its time as theirs."""
+    """The files of one commit, with the commit time as their modification time."""
 
     folder: Path
     commit: str
-    seconds: int  # of the commit, since 1970: SOURCE_DATE_EPOCH, see reproducible-builds.org
+    seconds: int  # Commit time as a Unix timestamp, for SOURCE_DATE_EPOCH (reproducible-builds.org).
 
     @property
     def version(self) -> str:
-        """As pyproject.toml has it."""
+        """The version in pyproject.toml."""
         project: dict[str, str] = tomllib.loads((self.folder / "pyproject.toml").read_text())["project"]
         return project["version"]
 
 
 def git(*arguments: str, root: Path = ROOT) -> bytes:
-    """Standard output. Raises ReleaseError with what git said."""
-    ran = subprocess.run(["git", "-C", str(root), *arguments], capture_output=True, check=False)
-    if ran.returncode:
-        raise ReleaseError(f"git {arguments[0]}: {ran.stderr.decode().strip()}")
-    return ran.stdout
+    """Run git and return its stdout. Raises ReleaseError with its stderr on failure."""
+    result = subprocess.run(["git", "-C", str(root), *arguments], capture_output=True, check=False)
+    if result.returncode:
+        raise ReleaseError(f"git {arguments[0]}: {result.stderr.decode().strip()}")
+    return result.stdout
 
 
 @contextmanager
 def last_commit(root: Path = ROOT) -> Iterator[Source]:
-    """The files of HEAD, in a folder that is gone afterwards."""
+    """Export HEAD to a temporary directory."""
     commit, seconds = git("log", "-1", "--format=%H %ct", root=root).decode().split()
     with TemporaryDirectory(prefix="release-") as folder:
         with tarfile.open(fileobj=io.BytesIO(git("archive", commit, root=root))) as files:

@@ -4,9 +4,8 @@ metadata:
   name: add-replicas
 spec:
   description: >-
-    Every replica of a Deployment is ready and throttled by its CPU limit, no autoscaler scales it, and a higher limit is
-    beyond the policy's maxCPU, not allowed or did not help: let more replicas share the load, up to the policy's
-    maxReplicas.
+    Adds replicas, up to the policy's maxReplicas, when every replica of a Deployment without an autoscaler is ready but
+    CPU-throttled. Used if a higher CPU limit exceeds maxCPU, is not allowed or did not help.
   match:
     causes: [CPUThrottled]
     kinds: [Deployment]

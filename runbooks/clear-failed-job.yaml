@@ -4,13 +4,12 @@ metadata:
   name: clear-failed-job
 spec:
   description: >-
-    Deletes a Job that has failed for good, or is stuck, and calls people: that the alert ends with the Job does not mean
-    that its work was done. Only one that may run twice: its pods' logs go with it, which tell how far it came, and
-    whoever applied it may make it anew.
+    Deletes a permanently failed or stuck Job and escalates, because clearing the alert does not complete the work. Only for
+    Jobs that are safe to rerun, since the pod logs are lost and the client that applied the Job may recreate it.
   match:
     causes: [JobFailed]
     kinds: [Job]
-    # That it failed for good is a fact; why, which is what the rest of the confidence is about, is for people.
+    # The failure itself is certain; the remaining uncertainty is about its cause, which is escalated.
     minConfidence: 75
   priority: 100
   preconditions: [RerunAllowed]

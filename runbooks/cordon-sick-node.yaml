@@ -4,8 +4,8 @@ metadata:
   name: cordon-sick-node
 spec:
   description: >-
-    Keeps new pods away from a node that is not ready or under pressure, and calls people. Pods that are there stay:
-    what becomes of them is Kubernetes' or a person's decision. Measured is only that the node stays cordoned.
+    Cordons a node that is not ready or under pressure, and escalates. Existing pods are not evicted. Verification only
+    checks that the node stays cordoned.
   match:
     causes: [NodeNotReady, NodePressure]
     kinds: [Node]

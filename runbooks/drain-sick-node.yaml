@@ -4,9 +4,9 @@ metadata:
   name: drain-sick-node
 spec:
   description: >-
-    Moves the pods of a node under pressure elsewhere, one by one, as their PodDisruptionBudgets allow, and calls people.
-    Needs DrainNode and EvictPod in the policy. A node whose kubelet is silent is not drained: its pods could not end
-    there, and Kubernetes replaces them by itself.
+    Evicts pods one at a time from a node under pressure, respecting PodDisruptionBudgets, and escalates. Requires DrainNode
+    and EvictPod in the policy. A node with an unresponsive kubelet is not drained, because its pods cannot terminate and
+    Kubernetes replaces them anyway.
   match:
     causes: [NodePressure]
     kinds: [Node]

@@ -4,8 +4,8 @@ metadata:
   name: evict-unresponsive-pod
 spec:
   description: >-
-    One pod does not answer while others do: it is replaced, and the API server itself asks its PodDisruptionBudget.
-    Tried before replace-unresponsive-pod where the policy allows EvictPod.
+    Evicts a single unresponsive pod while other replicas are healthy. The API server enforces its PodDisruptionBudget.
+    Tried before replace-unresponsive-pod if the policy allows EvictPod.
   match:
     causes: [AppNotAnswering]
     kinds: [Deployment, StatefulSet]

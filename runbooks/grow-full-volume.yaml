@@ -4,9 +4,8 @@ metadata:
   name: grow-full-volume
 spec:
   description: >-
-    Grows a claim that is running full by half, where its StorageClass can and the policy says how far
-    (spec.limits.maxVolume). Cannot be undone. Measured is that the claim has grown and that the
-    alert ends.
+    Expands a nearly full PersistentVolumeClaim by 50%, if its StorageClass supports expansion and the policy sets
+    spec.limits.maxVolume. Cannot be undone. Verifies that the claim has grown and the alert resolves.
   match:
     causes: [VolumeFull]
     kinds: [PersistentVolumeClaim]

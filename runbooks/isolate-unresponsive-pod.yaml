@@ -4,8 +4,8 @@ metadata:
   name: isolate-unresponsive-pod
 spec:
   description: >-
-    One pod does not answer while others do: it is taken out of its Services and kept as it is, for people to see why.
-    Its ReplicaSet makes another. Tried where the policy allows IsolatePod and the pod was not replaced before.
+    Removes a single unresponsive pod from its Services and keeps it for debugging, while its ReplicaSet creates a
+    replacement. Tried if the policy allows IsolatePod and the pod has not already been replaced.
   match:
     causes: [AppNotAnswering]
     kinds: [Deployment]

@@ -4,10 +4,9 @@ metadata:
   name: limit-flooding-client
 spec:
   description: >-
-    The access log of a workload that gets many times its usual requests names one client workload that sends most of
-    them, and that serves nobody itself: keep its pods away by a NetworkPolicy, and let everybody else in. It gets
-    nothing at all until somebody deletes the NetworkPolicy or takes the action back. Where no client is named, or the
-    policy does not say that NetworkPolicies are enforced, people are asked.
+    Blocks a client workload with a NetworkPolicy when the access log shows that it causes most of a traffic surge and it
+    serves no clients itself. The client stays fully blocked until the NetworkPolicy is deleted or the action is undone. The
+    Incident is escalated if no client is identified or the policy does not declare NetworkPolicies as enforced.
   match:
     causes: [TrafficSurge]
     kinds: [Deployment, StatefulSet, DaemonSet]

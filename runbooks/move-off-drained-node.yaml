@@ -4,9 +4,9 @@ metadata:
   name: move-off-drained-node
 spec:
   description: >-
-    A drain waits for a PodDisruptionBudget that never lets a pod go, such as minAvailable 1 of one replica: restart the
-    Deployment. Its new pods start on other nodes before the old ones end, so that the budget is kept and nothing stays
-    changed. Not for pods with volumes that hold data.
+    Restarts a Deployment whose PodDisruptionBudget permanently blocks a drain, such as minAvailable 1 with one replica. New
+    pods start on other nodes before the old ones stop, so the budget is respected without a lasting change. Not for pods
+    with data volumes.
   match:
     causes: [DisruptionBlocked]
     kinds: [PodDisruptionBudget]

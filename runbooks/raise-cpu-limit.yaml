@@ -4,7 +4,7 @@ metadata:
   name: raise-cpu-limit
 spec:
   description: >-
-    The container is throttled by its CPU limit while it has work to do: raise the limit, up to the policy's maxCPU.
+    Raises the CPU limit of a throttled container, up to the policy's maxCPU.
   match:
     causes: [CPUThrottled]
     kinds: [Deployment, StatefulSet, DaemonSet, Pod]

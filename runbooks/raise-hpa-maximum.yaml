@@ -4,7 +4,7 @@ metadata:
   name: raise-hpa-maximum
 spec:
   description: >-
-    The autoscaler wants more replicas than it may have: raise its maximum, up to the policy's maxReplicas.
+    Raises maxReplicas of an HPA that needs more replicas, up to the policy's maxReplicas.
   match:
     causes: [HPAAtMaximum]
     kinds: [HorizontalPodAutoscaler]

@@ -4,8 +4,8 @@ metadata:
   name: raise-memory-limit
 spec:
   description: >-
-    The container needs more memory than its limit and its use is level, not growing: raise the limit, up to the
-    policy's maxMemory. A workload rolls out; a bare Pod is resized in place where the API server offers it.
+    Raises the memory limit, up to the policy's maxMemory, when a container needs more memory but shows no leak. A workload
+    is rolled out; a bare Pod is resized in place if the API server supports it.
   match:
     causes: [MemoryLimitTooLow]
     kinds: [Deployment, StatefulSet, DaemonSet, Pod]

@@ -4,8 +4,8 @@ metadata:
   name: replace-pod-of-old-revision
 spec:
   description: >-
-    A release of a StatefulSet was taken back, and its controller waits for a pod that the release had broken already: delete that
-    pod, and it is made anew of the revision that is wanted. What is on its volumes stays.
+    Deletes a broken pod that blocks a StatefulSet's rollback, so that it is recreated from the desired revision. Its
+    volumes are preserved.
   match:
     causes: [RolloutStuck]
     kinds: [StatefulSet]

@@ -4,8 +4,8 @@ metadata:
   name: replace-pod-with-damaged-files
 spec:
   description: >-
-    One pod of a Deployment fails on damaged files in an emptyDir, which outlives its containers, while others are well: delete
-    it. Its successor begins without these files, as the others did.
+    Deletes a Deployment's pod that fails on corrupt files in an emptyDir while other replicas are healthy. The files
+    survive container restarts, but the replacement pod starts with an empty volume.
   match:
     causes: [CrashLoop]
     kinds: [Deployment]

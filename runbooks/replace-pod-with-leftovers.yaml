@@ -4,8 +4,8 @@ metadata:
   name: replace-pod-with-leftovers
 spec:
   description: >-
-    A container does not start again over what its predecessor left in a scratch folder, such as a pid file or a volume full of
-    temporary files: delete the pod. It has no other data, and its successor begins without these files.
+    Deletes a pod whose container cannot restart because of leftovers in a scratch directory, such as a PID file or
+    temporary files that fill the volume. The pod holds no other data, and its replacement starts clean.
   match:
     causes: [CrashLoop, ResourceLimitReached]
     kinds: [Deployment, DaemonSet]

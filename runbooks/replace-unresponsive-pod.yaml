@@ -4,8 +4,8 @@ metadata:
   name: replace-unresponsive-pod
 spec:
   description: >-
-    One pod does not answer while others of the workload do: delete it, its controller makes a new one. The gentlest
-    thing that can help, so it is tried before a restart of the whole workload.
+    Deletes a single unresponsive pod while other replicas are healthy, so that its controller replaces it. Tried before the
+    more disruptive restart of the whole workload.
   match:
     causes: [AppNotAnswering]
     kinds: [Deployment, StatefulSet, DaemonSet, ReplicaSet, Pod]

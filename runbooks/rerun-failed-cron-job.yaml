@@ -4,8 +4,8 @@ metadata:
   name: rerun-failed-cron-job
 spec:
   description: >-
-    Runs the Job of a CronJob once more. Only of a CronJob whose owners say that running twice does no harm
-    (annotation incidentcommander.io/rerun: allowed). Measured by how that Job ends.
+    Reruns a CronJob's Job if the CronJob is marked as safe to rerun (annotation incidentcommander.io/rerun: allowed).
+    Verified by the new Job's result.
   match:
     causes: [CronJobFailing]
     kinds: [CronJob]

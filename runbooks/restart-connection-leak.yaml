@@ -4,8 +4,8 @@ metadata:
   name: restart-connection-leak
 spec:
   description: >-
-    One caller alone has no connection left in its pool, or keeps most of the database's in open transactions: a restart
-    gives back what the caller keeps. Why it keeps them is for the people who own it.
+    Restarts the only client that has exhausted its connection pool, or that holds most of a database's connections in open
+    transactions. The restart releases the connections, and the leak is escalated.
   match:
     causes: [DatabaseConnectionsExhausted]
     kinds: [Deployment]

@@ -4,8 +4,8 @@ metadata:
   name: restart-handle-leak
 spec:
   description: >-
-    A process can open no more files, or start no more threads, and no release explains it: a restart gives back what it
-    keeps. Why it keeps them is for the people who own it.
+    Restarts a workload that has run out of file descriptors or threads when no rollout explains it. The restart releases
+    them, and the leak is escalated.
   match:
     causes: [ResourceLimitReached]
     kinds: [Deployment, DaemonSet]

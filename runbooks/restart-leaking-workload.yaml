@@ -4,8 +4,8 @@ metadata:
   name: restart-leaking-workload
 spec:
   description: >-
-    Memory grows without end. A restart gains time; a higher limit would only make the next failure bigger, so it is
-    never raised for a leak. The leak itself is handed to the people who own the code.
+    Restarts a workload that leaks memory as a temporary fix, and escalates the leak. The limit is never raised, because
+    that would only make the next failure larger.
   match:
     causes: [MemoryLeak]
     kinds: [Deployment, StatefulSet, DaemonSet]

@@ -4,8 +4,8 @@ metadata:
   name: restart-unresponsive-workload
 spec:
   description: >-
-    The application runs and does not answer its probe, and replacing one pod is not possible or did not help:
-    restart all of it, pod by pod.
+    Performs a rolling restart when a running application does not respond to its probe, and replacing one pod is not
+    possible or did not help.
   match:
     causes: [AppNotAnswering]
     kinds: [Deployment, StatefulSet, DaemonSet]

@@ -4,8 +4,8 @@ metadata:
   name: restart-with-present-configuration
 spec:
   description: >-
-    Somebody mended a ConfigMap or a Secret, renewed a certificate, or made a Service anew, and the pods run on with
-    what they read when they started: restart them, pod by pod.
+    Performs a rolling restart when pods still use stale configuration after a ConfigMap or Secret was fixed, a certificate
+    was renewed or a Service was recreated.
   match:
     causes:
       - DatabaseCredentialsInvalid

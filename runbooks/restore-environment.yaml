@@ -4,8 +4,8 @@ metadata:
   name: restore-environment
 spec:
   description: >-
-    Gives one container the environment variables of the revision before and keeps the rest of the release. Tried after a
-    rollback of everything, or where the policy allows SetEnv and no RollbackRollout.
+    Restores one container's environment variables from the previous revision and keeps the rest of the release. Tried after
+    a full rollback, or if the policy allows SetEnv but not RollbackRollout.
   match:
     causes: [CrashAfterRollout]
     kinds: [Deployment, StatefulSet, DaemonSet]

@@ -4,8 +4,7 @@ metadata:
   name: revert-configuration-and-restart
 spec:
   description: >-
-    As revert-configuration, for pods that read the ConfigMap only when they start, as environment or subPath: they are
-    restarted then.
+    Like revert-configuration, but also restarts pods that read the ConfigMap only at startup (environment or subPath).
   match:
     causes: [ConfigurationChanged, ConfigMissing, DependencyAddressWrong, DatabaseCredentialsInvalid]
     kinds: [Deployment, StatefulSet, DaemonSet]

@@ -4,8 +4,8 @@ metadata:
   name: revert-configuration
 spec:
   description: >-
-    Pods fail since somebody edited a ConfigMap that they read: bring back what was applied before, or what the journals of
-    changes remember. Only the keys that the edit changed are written. Pods that mount the ConfigMap notice it by themselves.
+    Reverts a ConfigMap edit that made pods fail, using the last applied configuration or the change journals. Only the
+    edited keys are written. Pods that mount the ConfigMap pick up the change automatically.
   match:
     causes: [ConfigurationChanged, ConfigMissing, DependencyAddressWrong, DatabaseCredentialsInvalid]
     kinds: [Deployment, StatefulSet, DaemonSet]

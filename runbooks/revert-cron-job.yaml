@@ -4,8 +4,8 @@ metadata:
   name: revert-cron-job
 spec:
   description: >-
-    Somebody changed image, command, arguments, variables or deadline of a CronJob, and its Jobs fail since: bring back what was
-    applied before, or what the journals of changes remember. Measured by how its next Job ends.
+    Reverts a change to a CronJob's image, command, arguments, environment or deadline that made its Jobs fail, using the
+    last applied configuration or the change journals. Verified by the next Job's result.
   match:
     causes:
       - CronJobFailing

@@ -4,9 +4,8 @@ metadata:
   name: revert-edit
 spec:
   description: >-
-    Somebody changed which pods a Service selects, and now it selects none, or to which port of theirs it leads, and now nobody
-    listens there, or its own port, which callers still use, or gave an autoscaler less room, and now it needs more: bring back what was applied before, or what the
-    journals of changes remember.
+    Reverts an edit that broke a Service's selector, targetPort or port, or that set an HPA's maximum too low, using the
+    last applied configuration or the change journals.
   match:
     causes: [ServiceSelectsNothing, ServiceWrongPort, HPAAtMaximum]
     kinds: [Service, HorizontalPodAutoscaler]

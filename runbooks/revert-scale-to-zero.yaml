@@ -4,8 +4,8 @@ metadata:
   name: revert-scale-to-zero
 spec:
   description: >-
-    A person took a workload without claims to zero replicas minutes ago, left no note, and its callers fail since: give it
-    back the replicas that the journals of changes remember. Who stops it a second time means it.
+    Restores the replica count from the change journals when callers fail after a user recently scaled a workload to zero
+    without leaving a note. Not for workloads with PersistentVolumeClaims. A repeated scale-down is treated as intentional.
   match:
     causes: [ScaledToZero]
     kinds: [Deployment, StatefulSet]

@@ -4,8 +4,8 @@ metadata:
   name: revert-scaling
 spec:
   description: >-
-    A person scaled a workload without claims minutes ago and left no note. It or its callers fail since it has fewer pods,
-    or others get no connection since it has more: give it the replicas that it had. Who does it a second time means it.
+    Restores the replica count when a user's recent scaling, made without a note, left too few pods or exhausted shared
+    connections. Not for workloads with PersistentVolumeClaims. A repeated change is treated as intentional.
   match:
     causes: [ReplicasChanged]
     kinds: [Deployment, StatefulSet]

@@ -4,8 +4,8 @@ metadata:
   name: rollback-bad-rollout
 spec:
   description: >-
-    The newest revision does not start: go back to the newest one that is known to have served. Nothing is lost;
-    whoever rolled out rolls out again when the mistake is mended.
+    Rolls back to the last known healthy revision when the latest revision fails to start. The release can be rolled out
+    again once it is fixed.
   match:
     causes: [ImageNotFound, ImagePullUnauthorized, BadCommand, CrashAfterRollout, ConfigMissing, ProbeMisconfigured]
     kinds: [Deployment, DaemonSet]

@@ -4,8 +4,8 @@ metadata:
   name: rollback-bad-statefulset-rollout
 spec:
   description: >-
-    As rollback-bad-rollout, for a StatefulSet. Its controller waits for a broken pod to become ready before it goes
-    on, also when rolling back ("Forced rollback" in the Kubernetes documentation), so that pod is deleted as well.
+    Like rollback-bad-rollout, for a StatefulSet. Also deletes the broken pod, because the controller waits for it to become
+    ready even during a rollback ("Forced rollback" in the Kubernetes documentation).
   match:
     causes: [ImageNotFound, ImagePullUnauthorized, BadCommand, CrashAfterRollout, ConfigMissing, ProbeMisconfigured]
     kinds: [StatefulSet]

@@ -4,8 +4,8 @@ metadata:
   name: rollback-misconfigured-release
 spec:
   description: >-
-    The newest revision came right before the trouble, and starts with settings that keep it from its work: name servers, limits,
-    certificates or a pool of connections that do not do. Go back to the newest one that is known to have served.
+    Rolls back to the last known healthy revision when a rollout just before the failure introduced bad settings, such as
+    name servers, limits, certificates or a connection pool size.
   match:
     causes: [DNSResolutionFailure, TLSCertificateInvalid, ApplicationError, MemoryLimitTooLow, MemoryLeak,
       CPUThrottled, ResourceLimitReached, DatabaseConnectionsExhausted]

@@ -4,8 +4,8 @@ metadata:
   name: rollback-refused-statefulset-release
 spec:
   description: >-
-    The API server refuses the pods of a StatefulSet's newest revision: go back to the one that served. None of the new
-    pods has run, so no data was touched; what the release lacks is for people.
+    Rolls a StatefulSet back to its last healthy revision when the API server rejects the new pods. No new pod has run, so
+    no data was modified. The release must be fixed manually.
   match:
     causes: [QuotaExceeded, ServiceAccountMissing, PodSecurityRefused, AdmissionRefused]
     kinds: [StatefulSet]

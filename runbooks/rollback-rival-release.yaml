@@ -4,8 +4,8 @@ metadata:
   name: rollback-rival-release
 spec:
   description: >-
-    A workload gets no answer from a dependency that is well, since another caller of it was released, which may keep all
-    connections or processors busy: the release of that caller goes back to the newest revision that is known to have served.
+    Rolls back another client of a shared dependency when a workload's requests to that healthy dependency have failed since
+    the client's rollout, which may be using all of its connections or CPU.
   match:
     causes: [DependencySlow]
     kinds: [Deployment]

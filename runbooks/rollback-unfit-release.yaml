@@ -4,8 +4,8 @@ metadata:
   name: rollback-unfit-release
 spec:
   description: >-
-    The newest revision came right before the trouble, and the cluster does not let it run, or lacks what it needs: go
-    back to the newest one that is known to have served. What the release lacks is for people, who roll out again then.
+    Rolls back to the last known healthy revision when the cluster rejects a revision rolled out just before the failure, or
+    lacks something that it needs. The release must be fixed manually and rolled out again.
   match:
     causes: [QuotaExceeded, ServiceAccountMissing, PodSecurityRefused, AdmissionRefused, UnschedulableResources,
       UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, ImageRegistryUnreachable, VolumeMountFailed,

@@ -4,8 +4,8 @@ metadata:
   name: rollback-unready-release
 spec:
   description: >-
-    Pods of the newest revision run, and none has ever passed its probe: go back to the newest one that is known to have
-    served. A restart would bring the same again.
+    Rolls back to the last known healthy revision when the new pods run but have never passed their probe. A restart would
+    not help.
   match:
     causes: [AppNotAnswering]
     kinds: [Deployment, DaemonSet]

@@ -4,8 +4,8 @@ metadata:
   name: set-shadowed-port
 spec:
   description: >-
-    For a new Service Kubernetes sets a variable such as REDIS_PORT=tcp://10.0.0.9:6379, and a program that reads a number
-    there does not start any more: set that variable to the number of the port.
+    Sets a variable to a plain port number when a new Service makes Kubernetes inject a value such as
+    REDIS_PORT=tcp://10.0.0.9:6379, and the application fails to start because it expects a number.
   match:
     causes: [DependencyAddressWrong]
     kinds: [Deployment, DaemonSet]

@@ -4,8 +4,8 @@ metadata:
   name: suspend-failing-cron-job
 spec:
   description: >-
-    Run after run fails: stop starting new ones and call people. Work that is due is not done meanwhile, so this
-    happens only where the policy lists SuspendCronJob; elsewhere people are called at once.
+    Suspends a CronJob that fails repeatedly, and escalates. Scheduled work stops, so the policy must list SuspendCronJob;
+    otherwise the Incident is escalated immediately.
   match:
     causes: [CronJobFailing]
     kinds: [CronJob]

@@ -4,8 +4,8 @@ metadata:
   name: suspend-greedy-job
 spec:
   description: >-
-    A Job that somebody started takes all connections of a database, and others fail since: suspend it, where it may be
-    interrupted, and tell people that its work waits.
+    Suspends an interruptible, manually started Job that exhausts a database's connections and makes other clients fail.
+    Escalates, because the Job's work is unfinished.
   match:
     causes: [DatabaseConnectionsExhausted]
     kinds: [Job]

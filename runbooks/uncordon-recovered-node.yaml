@@ -4,8 +4,8 @@ metadata:
   name: uncordon-recovered-node
 spec:
   description: >-
-    Pods wait for room while a node that this operator cordoned is healthy again: uncordon it. A node that a person
-    cordoned is left alone.
+    Uncordons a recovered node that this operator cordoned, when pods are waiting for capacity. Nodes cordoned by users are
+    not touched.
   match:
     causes: [NodeCordoned]
     kinds: [Node]

@@ -1,4 +1,4 @@
-"""``python -m generators.crds``: write the files in crds/ again."""
+"""``python -m generators.crds``: regenerate the files in crds/."""
 
 from __future__ import annotations
 

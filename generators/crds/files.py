@@ -14,7 +14,7 @@ _WIDTH = 120
 
 
 class _Dumper(yaml.SafeDumper):
-    """As people write it: lists are indented, short ones and short maps stand in one line, long texts are folded."""
+    """A readable YAML style: indented lists, short collections inline and long strings folded."""
 
     def increase_indent(self, flow: bool = False, indentless: bool = False) -> None:
         super().increase_indent(flow, False)
@@ -37,12 +37,12 @@ class _Dumper(yaml.SafeDumper):
 
 
 def text(resource: Resource) -> str:
-    """The file of a resource."""
+    """Render a resource's CRD file."""
     module = resource.model.__module__
     body = yaml.dump(resource.definition(), Dumper=_Dumper, sort_keys=False, width=_WIDTH, allow_unicode=True)
     return f"# Made by `make generate` from {module} and generators/crds; change those.\n{body}"
 
 
 def files() -> dict[Path, str]:
-    """Each file with the text that it should have."""
+    """Return the expected content of each CRD file, by path."""
     return {FOLDER / f"{resource.kind.plural}.yaml": text(resource) for resource in RESOURCES}

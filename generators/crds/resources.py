@@ -18,7 +18,7 @@ from incident_commander.api.service_profile import ServiceProfile
 
 @dataclass(frozen=True, slots=True)
 class Column:
-    """A column: its heading, the field that it shows, and what that says."""
+    """A printer column for ``kubectl get``."""
 
     name: str
     field: str
@@ -35,12 +35,12 @@ class Resource:
     short_name: str
     columns: tuple[Column, ...]
     wide: tuple[Column, ...]
-    """More of them, for ``-o wide``."""
+    """Additional columns for ``-o wide``."""
     selectable: tuple[str, ...] = ()
     """Fields that ``--field-selector`` takes."""
 
     def definition(self) -> dict[str, Any]:
-        """The CustomResourceDefinition."""
+        """Build the CustomResourceDefinition."""
         schema = structural(self.model)
         age = {"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"}
         version = {
@@ -49,11 +49,11 @@ class Resource:
             "storage": True,
             **({"subresources": {"status": {}}} if "status" in schema["properties"] else {}),
             "additionalPrinterColumns": [
-                *(_column(column) for column in self.columns),
+                *(_build_column(column) for column in self.columns),
                 age,
-                *(_column(column, priority=1) for column in self.wide),
+                *(_build_column(column, priority=1) for column in self.wide),
             ],
-            **({"selectableFields": [{"jsonPath": f".{one}"} for one in self.selectable]} if self.selectable else {}),
+            **({"selectableFields": [{"jsonPath": f".{path}"} for path in self.selectable]} if self.selectable else {}),
             "schema": {"openAPIV3Schema": schema},
         }
         names = {
@@ -77,7 +77,7 @@ class Resource:
         }
 
 
-def _column(column: Column, **priority: int) -> dict[str, Any]:
+def _build_column(column: Column, **priority: int) -> dict[str, Any]:
     path = f".{column.field}"
     return {"name": column.name, "type": column.type, "jsonPath": path, **priority, "description": column.description}
 
@@ -88,21 +88,21 @@ RESOURCES = (
         Incident,
         "inc",
         columns=(
-            Column("Phase", "status.phase", "Where it stands."),
-            Column("Cause", "status.cause", "The first hypothesis."),
-            Column("Action", "status.action", "What is, or was, done."),
-            Column("Outcome", "status.outcome", "How it ended."),
+            Column("Phase", "status.phase", "Current lifecycle phase."),
+            Column("Cause", "status.cause", "Most likely cause."),
+            Column("Action", "status.action", "Planned or executed action."),
+            Column("Outcome", "status.outcome", "Final result."),
             Column("About", "spec.targetRef.name", "Name of the target; the wide column Target has its kind, too."),
         ),
         wide=(
-            Column("Severity", "spec.severity", "How bad it is."),
-            Column("Target", "status.target", "What it is about."),
-            Column("Votes", "status.votes", "Approvals of all agents."),
-            Column("Confidence", "status.confidence", "Of the first hypothesis, 0-100.", "integer"),
+            Column("Severity", "spec.severity", "Severity of the Incident."),
+            Column("Target", "status.target", "Kind and name of the target."),
+            Column("Votes", "status.votes", "Approving agents out of all agents."),
+            Column("Confidence", "status.confidence", "Confidence in the cause, in percent.", "integer"),
             Column("Alert", "status.alert", "The first alert."),
             Column("Mode", "status.mode", "Mode of the policy in force."),
-            Column("Cost", "status.explanation.cost", "Of language models, in US dollars."),
-            Column("Message", "status.message", "The latest news."),
+            Column("Cost", "status.explanation.cost", "Language model cost in US dollars."),
+            Column("Message", "status.message", "Latest status message."),
         ),
         selectable=("status.phase",),
     ),
@@ -112,19 +112,19 @@ RESOURCES = (
         "rpol",
         columns=(
             Column("Mode", "spec.mode", "Observe, Approve or Auto."),
-            Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether it is understood."),
+            Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether the policy is valid."),
             Column(
                 "Effective",
                 'status.conditions[?(@.type=="Effective")].reason',
-                "Whether it lets anything be done; if not, why.",
+                "Whether the policy can allow any action and, if not, why.",
             ),
-            Column("Namespaces", "spec.match.namespaces", "Where it holds; empty is everywhere."),
+            Column("Namespaces", "spec.match.namespaces", "Matched namespaces; empty matches all."),
         ),
         wide=(
-            Column("Actions", "spec.actions", "What may be done."),
-            Column("Roles", "spec.consensus.requiredRoles", "Who must approve."),
+            Column("Actions", "spec.actions", "Allowed actions."),
+            Column("Roles", "spec.consensus.requiredRoles", "Agent roles that must approve."),
             Column("Attempts", "spec.limits.maxAttempts", "Attempts per Incident.", "integer"),
-            Column("GitOps", "spec.gitOps", "What is done with GitOps-owned targets."),
+            Column("GitOps", "spec.gitOps", "Handling of GitOps-managed targets."),
         ),
     ),
     Resource(
@@ -133,35 +133,35 @@ RESOURCES = (
         "npol",
         columns=(
             Column("Tells", "spec.notify[0].destination", "The first destination."),
-            Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether it is understood."),
+            Column("Accepted", 'status.conditions[?(@.type=="Accepted")].status', "Whether the policy is valid."),
             Column("Delivering", 'status.conditions[?(@.type=="Delivering")].status', "Whether its messages arrive."),
-            Column("Namespaces", "spec.match.namespaces", "Where it holds; empty is everywhere."),
+            Column("Namespaces", "spec.match.namespaces", "Matched namespaces; empty matches all."),
         ),
-        wide=(Column("Escalation", "spec.escalation[0].after", "When others are told, if nobody answers."),),
+        wide=(Column("Escalation", "spec.escalation[0].after", "Delay before the first escalation step."),),
     ),
     Resource(
         kinds.RUNBOOK,
         Runbook,
         "rb",
         columns=(
-            Column("Causes", "spec.match.causes", "What it mends."),
+            Column("Causes", "spec.match.causes", "Causes that the Runbook addresses."),
             Column("Action", "spec.steps[0].action", "The first step."),
             Column("Priority", "spec.priority", "Higher is tried first.", "integer"),
         ),
-        wide=(Column("Confidence", "spec.match.minConfidence", "Confidence that it asks for.", "integer"),),
+        wide=(Column("Confidence", "spec.match.minConfidence", "Minimum confidence.", "integer"),),
     ),
     Resource(
         kinds.AGENT,
         Agent,
         "agt",
         columns=(
-            Column("Role", "spec.role", "Its duty."),
-            Column("Quarantined", "status.quarantine.offence", "Why its votes do not count."),
-            Column("Suspicion", "status.suspicion", "How often it was late, silent or self-contradicting.", "integer"),
+            Column("Role", "spec.role", "Role of the agent."),
+            Column("Quarantined", "status.quarantine.offence", "Reason for the quarantine, if any."),
+            Column("Suspicion", "status.suspicion", "Number of late, missing or inconsistent statements.", "integer"),
         ),
         wide=(
-            Column("ServiceAccount", "spec.serviceAccount", "Its identity."),
-            Column("Expires", "spec.publicKeys[0].notAfter", "End of its first key."),
+            Column("ServiceAccount", "spec.serviceAccount", "ServiceAccount of the agent."),
+            Column("Expires", "spec.publicKeys[0].notAfter", "Expiry of the first key."),
         ),
     ),
     Resource(
@@ -169,14 +169,14 @@ RESOURCES = (
         ServiceProfile,
         "sprof",
         columns=(
-            Column("Tier", "spec.tier", "How important it is."),
-            Column("Team", "spec.team", "Who owns it."),
-            Column("Targets", "spec.targets", "What it is about; empty is the whole namespace."),
+            Column("Tier", "spec.tier", "Service tier."),
+            Column("Team", "spec.team", "Owning team."),
+            Column("Targets", "spec.targets", "Matched workloads; empty matches the whole namespace."),
         ),
         wide=(
-            Column("Cost", "spec.cost.perMinute", "Of a minute of full outage."),
-            Column("Currency", "spec.cost.currency", "Of the cost."),
-            Column("Users", "spec.users", "How many use it at a time.", "integer"),
+            Column("Cost", "spec.cost.perMinute", "Cost per minute of full outage."),
+            Column("Currency", "spec.cost.currency", "Currency of the cost."),
+            Column("Users", "spec.users", "Concurrent users.", "integer"),
         ),
     ),
 )

@@ -1,6 +1,6 @@
 """The structural schema of a resource, made from its model.
 
-What it may say: Kubernetes documentation, "Extend the Kubernetes API with CustomResourceDefinitions".
+Reference: Kubernetes documentation, "Extend the Kubernetes API with CustomResourceDefinitions".
 """
 
 from __future__ import annotations
@@ -25,56 +25,60 @@ _KEYS = (
     *("maxProperties", "enum", "pattern", "default", "x-kubernetes-list-type", "x-kubernetes-list-map-keys"),
     *("x-kubernetes-map-type", "x-kubernetes-validations", "required", "properties", "additionalProperties", "items"),
 )
-"""What is kept of pydantic's schema, in this order."""
+"""The keys retained from pydantic's schema, in output order."""
 
 
 def structural(model: type[Model]) -> Schema:
-    """The schema of the whole resource."""
-    made = model.model_json_schema(schema_generator=_Marked)
-    schema = _node(inlined(made, made["$defs"]), "")
+    """Build the structural schema of a resource model."""
+    json_schema = model.model_json_schema(schema_generator=_CRDSchemaGenerator)
+    schema = _convert_field(inlined(json_schema, json_schema["$defs"]), "")
     for name in ("apiVersion", "kind"):
-        del schema["properties"][name]["enum"]  # the API server itself compares them
+        del schema["properties"][name]["enum"]  # the API server already validates these
     schema["properties"]["metadata"] = {"type": "object"}
     return schema
 
 
-class _Marked(GenerateJsonSchema):
-    """Pydantic's schema, with docstrings of fields as their descriptions, and with what markers say."""
+class _CRDSchemaGenerator(GenerateJsonSchema):
+    """A schema generator that adds field docstrings and CRD markers."""
 
     def model_schema(self, schema: core_schema.ModelSchema) -> JsonSchemaValue:
-        made = super().model_schema(schema)
+        json_schema = super().model_schema(schema)
         model: type[Model] = schema["cls"]
-        docstrings = {name: text for one in reversed(_models(model)) for name, text in _docstrings(one).items()}
-        _mark(made, model.rules)
+        docstrings = {
+            name: text
+            for base in reversed(_list_base_models(model))
+            for name, text in _read_field_docstrings(base).items()
+        }
+        _apply_markers(json_schema, model.rules)
         for name, info in model.model_fields.items():
-            field = made["properties"][info.alias]
+            field = json_schema["properties"][info.alias]
             if name in docstrings:
                 field["description"] = docstrings[name]
-            _mark(field, info.metadata)
-        return made
+            _apply_markers(field, info.metadata)
+        return json_schema
 
     def sort(self, value: JsonSchemaValue, parent_key: str | None = None) -> JsonSchemaValue:
-        """Not at all: fields keep the order of the model."""
+        """Skip sorting, so that fields keep their declaration order."""
         return value
 
 
-def _models(model: type[Model]) -> list[type[Model]]:
-    """Itself, and those that it is based on."""
-    return [one for one in model.__mro__ if issubclass(one, Model) and one is not Model]
+def _list_base_models(model: type[Model]) -> list[type[Model]]:
+    """Return the model and its base models."""
+    return [base for base in model.__mro__ if issubclass(base, Model) and base is not Model]
 
 
-def _docstrings(model: type[Model]) -> dict[str, str]:
-    """Of its fields. Python does not keep them, so that they are read in the source."""
+def _read_field_docstrings(model: type[Model]) -> dict[str, str]:
+    """Read field docstrings from the model's source, because Python discards them."""
     (definition,) = ast.parse(inspect.getsource(model)).body
-    found = {}
+    docstrings = {}
     for field, below in pairwise(ast.iter_child_nodes(definition)):
         match field, below:
             case ast.AnnAssign(target=ast.Name(id=name)), ast.Expr(value=ast.Constant(value=str(text))):
-                found[name] = inspect.cleandoc(text)
-    return found
+                docstrings[name] = inspect.cleandoc(text)
+    return docstrings
 
 
-def _mark(schema: Schema, markers: Iterable[object]) -> None:
+def _apply_markers(schema: Schema, markers: Iterable[object]) -> None:
     for marker in markers:
         match marker:
             case Rule(expression, message):
@@ -86,39 +90,39 @@ def _mark(schema: Schema, markers: Iterable[object]) -> None:
                 schema.get("items", schema)["x-kubernetes-map-type"] = "atomic"
 
 
-def _node(schema: Schema, path: str) -> Schema:
-    """A field with all that is in it. ``path`` says which, for example ``spec.match.``."""
-    made = dict(schema)
-    if "const" in made:
-        made |= {"enum": [made["const"]], "description": f"Always {made['const']}."}
-    if "description" in made:  # the first paragraph is for users, the others are for readers of the code
-        made["description"] = " ".join(made["description"].split("\n\n")[0].replace("``", "").split())
-    if "properties" in made:
-        fields = made["properties"].items()
-        made["properties"] = {name: _node(field, f"{path}{name}.") for name, field in fields}
-        made["required"] = sorted(made.get("required", []))
-    for inner in {"items", "additionalProperties"} & made.keys():
-        made[inner] = _node(made[inner], path)
-        made[inner].pop("description", None)
-    if path.startswith("status.") and path != "status." and "properties" in made:  # one component writes all of it
-        made["x-kubernetes-map-type"] = "atomic"
-    if path.startswith("status.plan."):  # it is signed: nothing in it is merged, and whoever made it has checked it
-        made.pop("x-kubernetes-list-map-keys", None)
-        made.pop("x-kubernetes-validations", None)
-    made["x-kubernetes-list-type"] = _list_type(made, path) if made["type"] == "array" else None
-    made["default"] = _default(made, path)
-    return {key: made[key] for key in _KEYS if made.get(key) not in (None, [])}
+def _convert_field(schema: Schema, path: str) -> Schema:
+    """Convert a field's schema recursively. ``path`` locates the field, for example ``spec.match.``."""
+    node = dict(schema)
+    if "const" in node:
+        node |= {"enum": [node["const"]], "description": f"Always {node['const']}."}
+    if "description" in node:  # the first paragraph is for users, the others are for readers of the code
+        node["description"] = " ".join(node["description"].split("\n\n")[0].replace("``", "").split())
+    if "properties" in node:
+        fields = node["properties"].items()
+        node["properties"] = {name: _convert_field(field, f"{path}{name}.") for name, field in fields}
+        node["required"] = sorted(node.get("required", []))
+    for inner in {"items", "additionalProperties"} & node.keys():
+        node[inner] = _convert_field(node[inner], path)
+        node[inner].pop("description", None)
+    if path.startswith("status.") and path != "status." and "properties" in node:  # one component writes all of it
+        node["x-kubernetes-map-type"] = "atomic"
+    if path.startswith("status.plan."):  # signed and already validated, so never merged or revalidated
+        node.pop("x-kubernetes-list-map-keys", None)
+        node.pop("x-kubernetes-validations", None)
+    node["x-kubernetes-list-type"] = _list_type(node, path) if node["type"] == "array" else None
+    node["default"] = _select_default(node, path)
+    return {key: node[key] for key in _KEYS if node.get(key) not in (None, [])}
 
 
 def _list_type(schema: Schema, path: str) -> str:
-    """How the API server merges two versions of a list, and whether it refuses what stands there twice."""
+    """Return the x-kubernetes-list-type, which controls merging and uniqueness."""
     if "x-kubernetes-list-map-keys" in schema:
         return "map"
     return "set" if path.startswith("spec.") and schema["items"]["type"] != "object" else "atomic"
 
 
-def _default(schema: Schema, path: str) -> Any:
-    """Those of spec are stored, so that people see what is in force. Of status only the phase, for its column."""
+def _select_default(schema: Schema, path: str) -> Any:
+    """Return the default to store. Spec defaults show users the effective values; status defaults only the phase."""
     default: Any = schema.get("default")
     if path == "status." and "phase" in schema["properties"]:
         return {"phase": default["phase"]}

@@ -1,4 +1,4 @@
-"""For those who ask whether it is worth it: incidents, how they ended, how long it took, what was saved."""
+"""The executive dashboard: Incident counts, outcomes, recovery time and estimated savings."""
 
 from __future__ import annotations
 
@@ -11,24 +11,24 @@ _FIXED = 'outcome=~"Remediated|Prevented"'
 _SELFHEALED = 'outcome="SelfHealed"'
 _RECOMMENDED = 'outcome="Recommended"'
 _FAILED = 'result="Failed"'
-_HANDED_OVER = 'outcome=~"Escalated|Inconclusive|RolledBack|Expired|Rejected"'
+_NEEDS_MANUAL_ACTION = 'outcome=~"Escalated|Inconclusive|RolledBack|Expired|Rejected"'
 _COUNT = grown(incidents.RECOVERY_DURATION, (), _FIXED, end="_count")
 _SECONDS = grown(incidents.RECOVERY_DURATION, (), _FIXED, end="_sum")
 _MINUTES_SAVED = f"({_COUNT}) * $baseline_minutes - ({_SECONDS}) / 60"
 _RED_ABOVE_ZERO = ((None, "green"), (1, "red"))
 
 _ASSUMPTIONS = """\
-**Minutes and money saved are only as good as two numbers that you set at the top of this page.** *Minutes by hand* is
-how long your people take from an alert to recovery without Incident Commander; *cost per minute* is what a minute of
+**Minutes and money saved depend on two values that you set at the top of this page.** *Manual recovery minutes* is
+how long your team takes from an alert to recovery without Incident Commander; *cost per minute* is what a minute of
 such an outage costs you. Neither is measured here.
 
-Counted is every recovery that Incident Commander brought about and proved (`Remediated`, `Prevented`): minutes by hand,
-minus the minutes it took. What healed by itself, was only recommended, or was handed to people saves nothing here. A
-fix that took longer than by hand counts against it.
+Each verified fix (`Remediated`, `Prevented`) saves the manual recovery time
+minus the actual recovery time. Self-healed, recommended and escalated Incidents save nothing. A
+fix that took longer than manual recovery reduces the total.
 """
 
 
-def _stat(
+def _build_stat_panel(
     title: str, description: str, expr: str, unit: Unit = Unit.SHORT, *, red: bool = False, width: int = 4
 ) -> Panel:
     thresholds = _RED_ABOVE_ZERO if red else ((None, "blue"),)
@@ -43,44 +43,44 @@ EXECUTIVE = Dashboard(
     description="Incidents, outcomes, time to verified recovery, and what was saved under your own assumptions.",
     since="now-30d",
     variables=(
-        Variable("baseline_minutes", "Minutes by hand", "30", "Your assumption: from alert to recovery, by people."),
+        Variable(
+            "baseline_minutes", "Manual recovery minutes", "30", "Your assumption: time from alert to manual recovery."
+        ),
         Variable("cost_per_minute", "Cost per minute", "100", "Your assumption: what a minute of outage costs."),
-        Variable("currency", "Currency", "USD", "What the cost is counted in."),
+        Variable("currency", "Currency", "USD", "Currency of the cost."),
     ),
     rows=(
         Row(
-            "In this time",
+            "Summary",
             (
-                _stat(
+                _build_stat_panel(
                     "Incidents",
-                    "Incidents that came to an end, whatever it was.",
+                    "Finished Incidents, with any outcome.",
                     or_zero(f"({grown(incidents.INCIDENTS_ENDED)})"),
                 ),
-                _stat(
-                    "Fixed and proven",
-                    "A plan was carried out, and the workload, the alert and the policy's queries were measured "
-                    "healthy "
-                    "after it.",
+                _build_stat_panel(
+                    "Fixed and verified",
+                    "A plan was executed, and the workload, alert and policy checks passed afterwards.",
                     or_zero(f"({grown(incidents.INCIDENTS_ENDED, (), _FIXED)})"),
                 ),
-                _stat(
-                    "Healed by themselves",
+                _build_stat_panel(
+                    "Self-healed",
                     "The alert resolved and the workload was measured healthy before anything was done.",
                     or_zero(f"({grown(incidents.INCIDENTS_ENDED, (), _SELFHEALED)})"),
                 ),
-                _stat(
+                _build_stat_panel(
                     "Recommended only",
                     "Mode Observe, or owned by GitOps: the plan was shown and nothing was changed.",
                     or_zero(f"({grown(incidents.INCIDENTS_ENDED, (), _RECOMMENDED)})"),
                 ),
-                _stat(
-                    "Handed to people",
-                    "Escalated, inconclusive, undone, expired or rejected: a person had to go on.",
-                    or_zero(f"({grown(incidents.INCIDENTS_ENDED, (), _HANDED_OVER)})"),
+                _build_stat_panel(
+                    "Needed manual action",
+                    "Escalated, inconclusive, undone, expired or rejected.",
+                    or_zero(f"({grown(incidents.INCIDENTS_ENDED, (), _NEEDS_MANUAL_ACTION)})"),
                 ),
-                _stat(
+                _build_stat_panel(
                     "Undo failed",
-                    "Changes that did not help and could not be taken back, or nobody can tell. Must be 0.",
+                    "Unsuccessful changes whose undo failed or could not be confirmed. Should be 0.",
                     or_zero(f"({grown(incidents.UNDO_RESULTS, (), _FAILED)})"),
                     red=True,
                 ),
@@ -91,9 +91,8 @@ EXECUTIVE = Dashboard(
             (
                 Panel(
                     "Typical (p50)",
-                    "Half of the proven recoveries were faster: from the first alert's start to the proof, over "
-                    "the whole "
-                    "range. Estimated from a histogram.",
+                    "Median time from the first alert to verified recovery in the selected range, estimated from a "
+                    "histogram.",
                     Unit.SECONDS,
                     [Target(quantile(0.5, incidents.RECOVERY_DURATION, (), _FIXED, "$__range"), instant=True)],
                     "stat",
@@ -104,7 +103,7 @@ EXECUTIVE = Dashboard(
                 ),
                 Panel(
                     "Slow (p90)",
-                    "Nine of ten proven recoveries were faster, over the whole range.",
+                    "90th percentile of the time to verified recovery in the selected range.",
                     Unit.SECONDS,
                     [Target(quantile(0.9, incidents.RECOVERY_DURATION, (), _FIXED, "$__range"), instant=True)],
                     "stat",
@@ -115,7 +114,7 @@ EXECUTIVE = Dashboard(
                 ),
                 Panel(
                     "From firing to verified recovery",
-                    "p50 and p90 of fixes that were proven, in windows of an hour. A gap is an hour without any.",
+                    "p50 and p90 for verified fixes, in one-hour windows. Gaps are hours without a fix.",
                     Unit.SECONDS,
                     [
                         Target(quantile(0.5, incidents.RECOVERY_DURATION, (), _FIXED, "1h"), "p50"),
@@ -126,11 +125,11 @@ EXECUTIVE = Dashboard(
             ),
         ),
         Row(
-            "What incidents cost",
+            "Incident impact",
             (
                 Panel(
-                    "Minutes that users felt",
-                    "Measured by failed requests and ready pods; where neither is measured, the minutes of the alert.",
+                    "User impact duration",
+                    "Based on failed requests and ready pods, or on the alert's duration if neither is available.",
                     Unit.MINUTES,
                     [Target(or_zero(f"({grown(incidents.IMPACT_MINUTES)})"), instant=True)],
                     "stat",
@@ -141,7 +140,7 @@ EXECUTIVE = Dashboard(
                 ),
                 Panel(
                     "Estimated cost",
-                    "By the ServiceProfiles of the targets. Incidents without one are not in it.",
+                    "Based on the targets' ServiceProfiles. Excludes Incidents without one.",
                     Unit.WHOLE,
                     [Target(or_zero(f"({grown(incidents.IMPACT_COST, ('currency',))})"), "{{currency}}", instant=True)],
                     "stat",
@@ -154,13 +153,12 @@ EXECUTIVE = Dashboard(
         ),
         MODEL_COSTS,
         Row(
-            "Saved, under your assumptions",
+            "Estimated savings",
             (
-                Text("What these numbers assume", _ASSUMPTIONS, width=14, height=6),
+                Text("Assumptions", _ASSUMPTIONS, width=14, height=6),
                 Panel(
                     "Minutes saved",
-                    "Proven fixes x your minutes by hand, minus the minutes they took. An assumption goes in: "
-                    "see the text.",
+                    "Verified fixes x manual recovery minutes, minus the actual recovery time. See the assumptions.",
                     Unit.MINUTES,
                     [Target(or_zero(f"({_MINUTES_SAVED})"), instant=True)],
                     "stat",
@@ -172,8 +170,7 @@ EXECUTIVE = Dashboard(
                 ),
                 Panel(
                     "Money saved ($currency)",
-                    "Minutes saved x your cost per minute, in the currency that you name at the top. Two assumptions "
-                    "go in: see the text.",
+                    "Minutes saved x cost per minute, in the selected currency. See the assumptions.",
                     Unit.WHOLE,
                     [Target(or_zero(f"(({_MINUTES_SAVED}) * $cost_per_minute)"), instant=True)],
                     "stat",
@@ -190,7 +187,7 @@ EXECUTIVE = Dashboard(
             (
                 Panel(
                     "Incidents by outcome",
-                    "How many came to each end, per step of the graph.",
+                    "Finished Incidents per interval.",
                     Unit.SHORT,
                     [Target(recent(incidents.INCIDENTS_ENDED, ("outcome",)), "{{outcome}}")],
                     stack=True,
@@ -198,7 +195,7 @@ EXECUTIVE = Dashboard(
                 ),
                 Panel(
                     "Incidents by severity",
-                    "How many were taken up, per step of the graph.",
+                    "New Incidents per interval.",
                     Unit.SHORT,
                     [Target(recent(incidents.INCIDENTS_OPENED, ("severity",)), "{{severity}}")],
                     stack=True,
@@ -206,7 +203,7 @@ EXECUTIVE = Dashboard(
                 ),
                 Panel(
                     "Most frequent causes",
-                    "Incidents that ended, by the likeliest cause that was diagnosed; the ten most frequent.",
+                    "The ten most frequently diagnosed causes of finished Incidents.",
                     Unit.SHORT,
                     [
                         Target(
@@ -221,7 +218,7 @@ EXECUTIVE = Dashboard(
                 ),
                 Panel(
                     "Open now",
-                    "Incidents that are being worked on, or wait for a person.",
+                    "Incidents in progress or awaiting approval.",
                     Unit.SHORT,
                     [Target(most(incidents.OPEN_INCIDENTS, ("phase",)), "{{phase}}")],
                     stack=True,

@@ -21,17 +21,17 @@ DASHBOARDS: dict[str, Dashboard] = {
 
 
 def path(name: str) -> Path:
-    """The file of a dashboard."""
+    """Return the path of a dashboard's file."""
     return FOLDER / f"{name}.json"
 
 
 def text(name: str) -> str:
-    """What is to be in it."""
+    """Render a dashboard as JSON text."""
     return json.dumps(to_json(DASHBOARDS[name]), indent=1, ensure_ascii=False) + "\n"
 
 
 def write() -> None:
-    """Write all of them."""
+    """Write all dashboards into the chart."""
     FOLDER.mkdir(exist_ok=True)
     for name in DASHBOARDS:
         path(name).write_text(text(name))

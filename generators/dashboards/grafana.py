@@ -16,7 +16,7 @@ TAGS = ("incident-commander",)
 
 
 def to_json(dashboard: Dashboard) -> Json:
-    """As Grafana stores it."""
+    """Convert a dashboard to Grafana's JSON model."""
     return {
         "uid": dashboard.uid,
         "title": dashboard.title,
@@ -44,8 +44,8 @@ def to_json(dashboard: Dashboard) -> Json:
                 "url": "",
             }
         ],
-        "templating": {"list": [*_common_variables(), *(_textbox(variable) for variable in dashboard.variables)]},
-        "panels": list(_placed(dashboard.rows)),
+        "templating": {"list": [*_common_variables(), *(_build_textbox(variable) for variable in dashboard.variables)]},
+        "panels": list(_lay_out_panels(dashboard.rows)),
     }
 
 
@@ -66,11 +66,16 @@ def _common_variables() -> Iterable[Json]:
         "skipUrlSync": False,
     }
     for name, label, description, query in (
-        ("namespace", "Namespace", "Where it is installed.", "label_values(incident_commander_build_info, namespace)"),
+        (
+            "namespace",
+            "Namespace",
+            "Namespace of the installation.",
+            "label_values(incident_commander_build_info, namespace)",
+        ),
         (
             "release",
             "Release",
-            "The label job, by which the ServiceMonitor tells installations apart.",
+            "The job label, which distinguishes installations.",
             'label_values(incident_commander_build_info{namespace=~"$namespace"}, job)',
         ),
     ):
@@ -95,7 +100,7 @@ def _common_variables() -> Iterable[Json]:
         }
 
 
-def _textbox(variable: Variable) -> Json:
+def _build_textbox(variable: Variable) -> Json:
     chosen = {"selected": True, "text": variable.default, "value": variable.default}
     return {
         "name": variable.name,
@@ -110,31 +115,31 @@ def _textbox(variable: Variable) -> Json:
     }
 
 
-def _placed(rows: Sequence[Row]) -> Iterable[Json]:
-    """Left to right, a new line when one is full; each line is as high as its highest panel."""
-    number, y = 0, 0
+def _lay_out_panels(rows: Sequence[Row]) -> Iterable[Json]:
+    """Lay out panels from left to right, wrapping at the grid width. Each line is as tall as its tallest panel."""
+    panel_id, y = 0, 0
     for row in rows:
-        number += 1
+        panel_id += 1
         yield {
-            "id": number,
+            "id": panel_id,
             "type": "row",
             "title": row.title,
             "collapsed": False,
             "gridPos": {"h": 1, "w": WIDTH, "x": 0, "y": y},
             "panels": [],
         }
-        y, x, line = y + 1, 0, 0
+        y, x, line_height = y + 1, 0, 0
         for panel in row.panels:
             if x + panel.width > WIDTH:
-                x, y, line = 0, y + line, 0
-            number += 1
-            place = {"h": panel.height, "w": panel.width, "x": x, "y": y}
-            yield {"id": number, "gridPos": place, **_body(panel)}
-            x, line = x + panel.width, max(line, panel.height)
-        y += line
+                x, y, line_height = 0, y + line_height, 0
+            panel_id += 1
+            position = {"h": panel.height, "w": panel.width, "x": x, "y": y}
+            yield {"id": panel_id, "gridPos": position, **_build_panel(panel)}
+            x, line_height = x + panel.width, max(line_height, panel.height)
+        y += line_height
 
 
-def _body(panel: Panel | Text) -> Json:
+def _build_panel(panel: Panel | Text) -> Json:
     if isinstance(panel, Text):
         options = {"mode": "markdown", "content": panel.markdown}
         return {"type": "text", "title": panel.title, "description": "", "options": options, "transparent": True}
@@ -145,7 +150,7 @@ def _body(panel: Panel | Text) -> Json:
             "steps": [{"value": value, "color": color} for value, color in panel.thresholds],
         },
         "color": {"mode": "palette-classic" if panel.kind in _GRAPHS else "thresholds"},
-        "custom": _custom(panel),
+        "custom": _build_custom_options(panel),
         "mappings": [],
     }
     if panel.decimals is not None:
@@ -159,15 +164,15 @@ def _body(panel: Panel | Text) -> Json:
         "datasource": DATASOURCE,
         "fieldConfig": {"defaults": defaults, "overrides": []},
         "options": {**_OPTIONS[panel.kind], **panel.options},
-        "targets": [_target(target, place, panel) for place, target in enumerate(panel.targets)],
+        "targets": [_build_target(target, index, panel) for index, target in enumerate(panel.targets)],
         "interval": panel.interval,
         "transformations": _TRANSFORMATIONS.get(panel.kind, []),
     }
 
 
-def _target(target: Target, place: int, panel: Panel) -> Json:
+def _build_target(target: Target, index: int, panel: Panel) -> Json:
     return {
-        "refId": chr(ord("A") + place),
+        "refId": chr(ord("A") + index),
         "datasource": DATASOURCE,
         "editorMode": "code",
         "expr": re.sub(r"\s+", " ", target.expr).strip(),
@@ -179,7 +184,7 @@ def _target(target: Target, place: int, panel: Panel) -> Json:
     }
 
 
-def _custom(panel: Panel) -> Json:
+def _build_custom_options(panel: Panel) -> Json:
     if panel.kind != "timeseries":
         return {}
     return {

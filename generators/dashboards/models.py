@@ -1,4 +1,4 @@
-"""The row about language models of the operations dashboard, and what the executive one says of their costs."""
+"""Language model rows for the operations and executive dashboards."""
 
 from __future__ import annotations
 
@@ -8,29 +8,29 @@ from incident_commander.adapters.telemetry.instruments import incidents, models
 
 _BLUE = ((None, "blue"),)
 _COST = f"({grown(models.MODEL_COST)})"
-_IN_VAIN = 'result!="Answered"'
+_UNSUCCESSFUL = 'result!="Answered"'
 
 MODELS = Row(
     "Language models",
     (
         Panel(
-            "Questions by model",
-            "Each question goes to one model after the other until one answers.",
+            "Requests by model",
+            "A request falls back from one model to the next until one responds.",
             Unit.SHORT,
             [Target(or_zero(recent(models.MODEL_CALLS, ("task", "model"))), "{{task}}: {{model}}")],
             width=8,
             stack=True,
         ),
         Panel(
-            "Questions without an answer of use",
-            "Failed: none came. Misshapen: not in the form asked for. Blocked: by a guardrail. NotPaid: capped.",
+            "Unsuccessful requests",
+            "Failed: no response. Misshapen: invalid format. Blocked: stopped by a guardrail. NotPaid: over budget.",
             Unit.SHORT,
-            [Target(or_zero(recent(models.MODEL_CALLS, ("model", "result"), _IN_VAIN)), "{{model}}: {{result}}")],
+            [Target(or_zero(recent(models.MODEL_CALLS, ("model", "result"), _UNSUCCESSFUL)), "{{model}}: {{result}}")],
             width=8,
             stack=True,
         ),
         Panel(
-            "Time to an answer (p90)",
+            "Model latency (p90)",
             "By model and task, over the last hour.",
             Unit.SECONDS,
             [Target(quantile(0.9, models.MODEL_LATENCY, ("task", "model"), window="1h"), "{{task}}: {{model}}")],
@@ -38,7 +38,7 @@ MODELS = Row(
         ),
         Panel(
             "Tokens",
-            "Read and written, as the products count them.",
+            "Input and output tokens, as reported by the provider.",
             Unit.SHORT,
             [Target(or_zero(recent(models.MODEL_TOKENS, ("model", "direction"))), "{{model}}: {{direction}}")],
             width=6,
@@ -46,7 +46,7 @@ MODELS = Row(
         ),
         Panel(
             "Cost",
-            "By the prices that the configuration has.",
+            "Based on the configured prices.",
             Unit.DOLLARS,
             [Target(or_zero(recent(models.MODEL_COST, ("task", "model"))), "{{task}}: {{model}}")],
             width=6,
@@ -54,15 +54,16 @@ MODELS = Row(
         ),
         Panel(
             "Claims dropped",
-            "Without evidence, or with commands or made-up names. Many of one model: choose another for that task.",
+            "Claims without evidence, or with commands or invented names. If a model has many, use another for that "
+            "task.",
             Unit.SHORT,
             [Target(or_zero(recent(models.CLAIMS_DROPPED, ("task", "model"))), "{{task}}: {{model}}")],
             width=6,
             stack=True,
         ),
         Panel(
-            "Caps reached",
-            "Hours, days and months in which a cap held a question back; Incidents went on without a model.",
+            "Budgets exhausted",
+            "Budget periods in which a request was blocked. Incidents continued without a model.",
             Unit.SHORT,
             [Target(or_zero(recent(models.MODEL_CAPS, ("scope", "period"))), "{{scope}}: {{period}}")],
             width=6,
@@ -72,7 +73,7 @@ MODELS = Row(
 )
 
 
-def _money(title: str, description: str, expr: str) -> Panel:
+def _build_cost_panel(title: str, description: str, expr: str) -> Panel:
     return Panel(
         title,
         description,
@@ -87,12 +88,12 @@ def _money(title: str, description: str, expr: str) -> Panel:
 
 
 MODEL_COSTS = Row(
-    "What language models cost",
+    "Language model costs",
     (
-        _money("Models", "US dollars for all that they were asked.", _COST),
+        _build_cost_panel("Models", "Total cost of all requests in US dollars.", _COST),
         Panel(
-            "For an incident",
-            "The same, shared among all incidents that ended. Most need no model.",
+            "Per Incident",
+            "Total cost divided by finished Incidents. Most Incidents need no model.",
             Unit.DOLLARS,
             [Target(or_zero(f"{_COST} / ({grown(incidents.INCIDENTS_ENDED)} > 0)"), instant=True)],
             "stat",
@@ -101,9 +102,9 @@ MODEL_COSTS = Row(
             decimals=4,
             thresholds=_BLUE,
         ),
-        _money(
+        _build_cost_panel(
             "Saved by cheaper models",
-            "What the dearest of your models would have cost more for the same tokens.",
+            "Savings compared with using the most expensive configured model for the same tokens.",
             f"({grown(models.MODEL_SAVED)})",
         ),
     ),

@@ -1,4 +1,4 @@
-"""For those who run it: rates, latencies per stage, queues, API requests, errors, heartbeats, resources."""
+"""The operations dashboard: rates, latencies per stage, queues, API requests, errors, heartbeats, resources."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ OPERATIONS = Dashboard(
             "Intake",
             (
                 Panel(
-                    "Notifications by answer",
-                    "POSTs of Alertmanager. 5xx are sent again, 4xx are not.",
+                    "Webhook requests by status code",
+                    "Requests from Alertmanager, which retries 5xx responses but not 4xx.",
                     Unit.REQUESTS,
                     [Target(rate(gateway.GATEWAY_REQUESTS, ("code",)), "{{code}}")],
                     width=8,
                 ),
                 Panel(
                     "Time to acknowledge",
-                    "From the headers of a notification to its answer; 200 means that every alert is stored.",
+                    "Time from request headers to response. A 200 means that every alert is stored.",
                     Unit.SECONDS,
                     [
                         Target(quantile(0.5, gateway.GATEWAY_SECONDS), "p50"),
@@ -36,9 +36,8 @@ OPERATIONS = Dashboard(
                     width=8,
                 ),
                 Panel(
-                    "Alerts by what became of them",
-                    "Created and Joined are new; Unchanged was sent again; Counted did not fit into the "
-                    "Incident's list.",
+                    "Alerts by result",
+                    "Created and Joined: new alerts. Unchanged: repeats. Counted: over the Incident's alert limit.",
                     Unit.SHORT,
                     [Target(recent(gateway.GATEWAY_ALERTS, ("fate",)), "{{fate}}")],
                     width=8,
@@ -46,7 +45,7 @@ OPERATIONS = Dashboard(
                 ),
                 Panel(
                     "Storms",
-                    "Namespaces whose new targets get no Incident of their own, and Incidents that stand for a storm.",
+                    "Namespaces over the rate limit for new Incidents, and open storm Incidents.",
                     Unit.SHORT,
                     [
                         Target(most(gateway.GATEWAY_STORMS), "namespaces"),
@@ -63,14 +62,14 @@ OPERATIONS = Dashboard(
                     width=8,
                 ),
                 Panel(
-                    "Writes of alerts",
-                    "Batches by result; writes that lost a race against another replica; alerts with wrong times.",
+                    "Alert writes",
+                    "Batches by result, write conflicts between replicas, and alerts with invalid timestamps.",
                     Unit.PER_SECOND,
                     [
                         Target(rate(gateway.GATEWAY_COMMITS, ("result",)), "{{result}}"),
                         Target(rate(gateway.GATEWAY_CONFLICTS), "conflicts"),
-                        Target(rate(gateway.GATEWAY_SKEWED, ("field",)), "alerts with a {{field}} that cannot be"),
-                        Target(rate(gateway.GATEWAY_LEFT, ("reason",)), "left: {{reason}}"),
+                        Target(rate(gateway.GATEWAY_SKEWED, ("field",)), "invalid {{field}}"),
+                        Target(rate(gateway.GATEWAY_LEFT, ("reason",)), "ignored: {{reason}}"),
                     ],
                     width=8,
                 ),
@@ -81,30 +80,29 @@ OPERATIONS = Dashboard(
             (
                 Panel(
                     "Open Incidents by phase",
-                    "What the coordinator's watch sees.",
+                    "As observed by the coordinator.",
                     Unit.SHORT,
                     [Target(most(incidents.OPEN_INCIDENTS, ("phase",)), "{{phase}}")],
                     width=8,
                     stack=True,
                 ),
                 Panel(
-                    "Longest in each phase",
-                    "Every phase has a deadline; only people and verification may take longer than half an hour.",
+                    "Oldest Incident by phase",
+                    "Every phase has a deadline; only approval and verification may take longer than half an hour.",
                     Unit.SECONDS,
                     [Target(most(incidents.OPEN_INCIDENT_AGE, ("phase",)), "{{phase}}")],
                     width=8,
                 ),
                 Panel(
                     "Time in each phase (p90)",
-                    "Nine of ten Incidents left the phase sooner, over the last hour. A phase that nobody left "
-                    "has no value.",
+                    "Over the last hour. A phase that no Incident left has no value.",
                     Unit.SECONDS,
                     [Target(quantile(0.9, incidents.PHASE_DURATION, ("phase",), window="1h"), "{{phase}}")],
                     width=8,
                 ),
                 Panel(
                     "Phase changes",
-                    "Where Incidents go.",
+                    "Transitions by destination phase.",
                     Unit.SHORT,
                     [Target(or_zero(recent(incidents.PHASE_TRANSITIONS, ("to_phase",))), "to {{to_phase}}")],
                     stack=True,
@@ -122,17 +120,17 @@ OPERATIONS = Dashboard(
         ),
         MODELS,
         Row(
-            "Audit record",
+            "Audit",
             (
                 Panel(
-                    "Events that sinks lack",
-                    "How long the first Incident has been waiting for each sink. 10 seconds after an end are normal.",
+                    "Audit delivery lag",
+                    "Longest pending delivery per sink. A lag of 10 seconds after an Incident finishes is normal.",
                     Unit.SECONDS,
                     [Target(most(audit.AUDIT_WAITING, ("sink",)), "{{sink}}")],
                 ),
                 Panel(
                     "Audit events",
-                    "Failed ones are tried again. Lost ones were gone before the sink could have them.",
+                    "Failed events are retried. Lost events were deleted before they could be delivered.",
                     Unit.SHORT,
                     [Target(recent(audit.AUDIT_EVENTS, ("sink", "result")), "{{sink}} {{result}}")],
                     stack=True,

@@ -1,4 +1,4 @@
-"""What a dashboard consists of."""
+"""Data classes for dashboards, rows and panels."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ class Unit(enum.StrEnum):
 
     SHORT = "short"
     WHOLE = "locale"
-    """Every digit, where "short" would say 12.3 K."""
+    """Shows all digits, whereas "short" abbreviates to 12.3 K."""
     YES_NO = "bool_yes_no"
     SECONDS = "s"
     MINUTES = "m"
@@ -26,7 +26,7 @@ class Unit(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Target:
-    """One query. ``legend`` is Grafana's legend format. An instant query shows only what is now."""
+    """One query. ``legend`` is Grafana's legend format. An instant query shows only the latest value."""
 
     expr: str
     legend: str = ""
@@ -50,12 +50,12 @@ class Panel:
     stack: bool = False
     lowest: float | None = 0
     interval: str = "1m"
-    """Never a finer step than this: there must be two scrapes in each."""
+    """Minimum query step. Each step must span two scrapes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Text:
-    """Words between panels, in Markdown."""
+    """A Markdown text panel."""
 
     title: str
     markdown: str
@@ -65,7 +65,7 @@ class Text:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A title and what is below it."""
+    """A titled row of panels."""
 
     title: str
     panels: Sequence[Panel | Text]
@@ -73,7 +73,7 @@ class Row:
 
 @dataclass(frozen=True, slots=True)
 class Variable:
-    """A constant that the viewer sets, beside datasource, namespace and release, which every dashboard has."""
+    """A text box variable, in addition to the standard datasource, namespace and release variables."""
 
     name: str
     label: str
@@ -83,7 +83,7 @@ class Variable:
 
 @dataclass(frozen=True, slots=True)
 class Dashboard:
-    """``uid`` is stable, so that links keep working."""
+    """A Grafana dashboard. Keep ``uid`` stable so that links keep working."""
 
     uid: str
     title: str
@@ -93,5 +93,5 @@ class Dashboard:
     since: str = "now-24h"
 
     def panels(self) -> list[Panel]:
-        """Those with queries, in order."""
+        """Return the panels that have queries, in order."""
         return [panel for row in self.rows for panel in row.panels if isinstance(panel, Panel)]

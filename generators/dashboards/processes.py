@@ -16,12 +16,12 @@ _CPU = (
 )
 
 
-def _own(metric: str) -> str:
-    """A metric that any Python process has, of ours only."""
+def _select_process_metric(metric: str) -> str:
+    """Select a standard process metric for Incident Commander's processes only."""
     return f"{select(metric)} and on (instance, job) {select(process.BUILD_INFO)}"
 
 
-def _by_component(title: str, description: str, expr: str, unit: Unit, *, width: int = 8) -> Panel:
+def _build_component_panel(title: str, description: str, expr: str, unit: Unit, *, width: int = 8) -> Panel:
     return Panel(title, description, unit, [Target(expr, "{{component}}")], width=width)
 
 
@@ -29,39 +29,39 @@ PROCESSES: tuple[Row, ...] = (
     Row(
         "Queues and reconciles",
         (
-            _by_component(
+            _build_component_panel(
                 "Queue depth",
-                "Incidents that are due and not yet worked on.",
+                "Incidents waiting to be reconciled.",
                 most(process.QUEUE_DEPTH, ("component",)),
                 Unit.SHORT,
             ),
-            _by_component(
-                "Longest waiting",
-                "How long the Incident that waits longest has been due.",
+            _build_component_panel(
+                "Oldest queued Incident",
+                "Time that the oldest Incident has spent in the queue.",
                 most(process.QUEUE_OLDEST, ("component",)),
                 Unit.SECONDS,
             ),
-            _by_component(
+            _build_component_panel(
                 "Longest running reconcile",
-                "At 300 s the process is not live any more and is restarted.",
+                "At 300 s, the liveness probe fails and the process is restarted.",
                 most(process.QUEUE_LONGEST_RUNNING, ("component",)),
                 Unit.SECONDS,
             ),
-            _by_component(
-                "Wait in the queue (p99)",
-                "From being due to being worked on, over the last hour.",
+            _build_component_panel(
+                "Queue latency (p99)",
+                "Time in the queue before a reconcile starts, over the last hour.",
                 quantile(0.99, process.QUEUE_WAIT, ("component",), window="1h"),
                 Unit.SECONDS,
             ),
-            _by_component(
+            _build_component_panel(
                 "Reconcile (p99)",
-                "One look at one Incident, over the last hour.",
+                "Duration of a reconcile, over the last hour.",
                 quantile(0.99, process.RECONCILE_DURATION, ("component",), window="1h"),
                 Unit.SECONDS,
             ),
             Panel(
                 "Reconciles by result",
-                "Retried: the API server gave no usable answer. Crashed: a defect, see the log.",
+                "Retried: an API request failed. Crashed: a bug; see the log.",
                 Unit.PER_SECOND,
                 [
                     Target(
@@ -76,21 +76,21 @@ PROCESSES: tuple[Row, ...] = (
     Row(
         "API server and Prometheus",
         (
-            _by_component(
+            _build_component_panel(
                 "Writes",
                 "Creates, patches and deletes of each component, dry-runs and Leases included.",
                 rate(process.API_REQUESTS, ("component",), _WRITES),
                 Unit.REQUESTS,
             ),
-            _by_component(
+            _build_component_panel(
                 "Requests",
-                "All requests but watches.",
+                "All requests except watches.",
                 rate(process.API_REQUESTS, ("component",)),
                 Unit.REQUESTS,
             ),
             Panel(
                 "Errors",
-                "Without 404 and 409, which are answers like others. 0 is no answer at all.",
+                "Excludes 404 and 409, which are expected. Code 0 means no response.",
                 Unit.REQUESTS,
                 [
                     Target(
@@ -100,22 +100,22 @@ PROCESSES: tuple[Row, ...] = (
                 ],
                 width=8,
             ),
-            _by_component(
+            _build_component_panel(
                 "Requests (p99)",
-                "Time until the API server answers.",
+                "API server response latency.",
                 quantile(0.99, process.API_LATENCY, ("component",)),
                 Unit.SECONDS,
             ),
             Panel(
-                "Queries of Prometheus",
-                "Failed: no usable answer; the evidence has a gap.",
+                "Prometheus queries",
+                "Failed queries leave gaps in the evidence.",
                 Unit.REQUESTS,
                 [Target(rate(process.PROMETHEUS_LATENCY, ("result",), end="_count"), "{{result}}")],
                 width=8,
             ),
             Panel(
-                "Queries of Prometheus (p90)",
-                "Time until Prometheus answers, over the last hour.",
+                "Prometheus latency (p90)",
+                "Query latency over the last hour.",
                 Unit.SECONDS,
                 [Target(quantile(0.9, process.PROMETHEUS_LATENCY, window="1h"), "p90")],
                 width=8,
@@ -127,9 +127,8 @@ PROCESSES: tuple[Row, ...] = (
         (
             Panel(
                 "Heartbeat age of agents",
-                "Since an agent last renewed its Lease, by its own clock; it does so every 5 s, and the "
-                "coordinator looks "
-                "every 30 s.",
+                "Time since each agent renewed its Lease, by the agent's clock. Agents renew every 5 s; the "
+                "coordinator polls every 30 s.",
                 Unit.SECONDS,
                 [Target(f"time() - {most(consensus.AGENT_HEARTBEAT, ('agent',))}", "{{agent}}")],
                 width=8,
@@ -137,14 +136,14 @@ PROCESSES: tuple[Row, ...] = (
             ),
             Panel(
                 "Leases held",
-                "Processes that lead or speak, by component: 1 each. 0 is nobody.",
+                "Leaders per component. Should be 1; 0 means no leader.",
                 Unit.SHORT,
                 [Target(f"sum by (component) ({select(process.LEASE_HELD)})", "{{component}}")],
                 width=8,
             ),
             Panel(
-                "What runs",
-                "Processes by version. Two versions for longer than an upgrade takes are one too many.",
+                "Running versions",
+                "Processes by version. Multiple versions should appear only during an upgrade.",
                 Unit.SHORT,
                 [
                     Target(
@@ -160,11 +159,11 @@ PROCESSES: tuple[Row, ...] = (
         ),
     ),
     Row(
-        "Journal of changes",
+        "Change journal",
         (
             Panel(
                 "Versions stored",
-                "What people and controllers changed, and what it was before; by the agent that remembers it.",
+                "Object versions recorded in each agent's change journal.",
                 Unit.SHORT,
                 [
                     Target(recent(changes.CHANGES_STORED, ("role",)), "{{role}}"),
@@ -174,14 +173,14 @@ PROCESSES: tuple[Row, ...] = (
             ),
             Panel(
                 "Size of the journals",
-                "In ConfigMaps of the operator's namespace; the oldest makes room at 2.5 MiB.",
+                "Stored in ConfigMaps in the operator's namespace. The oldest entries are evicted at 2.5 MiB.",
                 Unit.BYTES,
                 [Target(most(changes.CHANGES_BYTES, ("role",)), "{{role}}")],
                 width=8,
             ),
             Panel(
                 "Objects watched",
-                "Whose changes are remembered.",
+                "Objects whose changes are recorded.",
                 Unit.SHORT,
                 [Target(most(changes.CHANGES_WATCHED, ("role",)), "{{role}}")],
                 width=8,
@@ -193,33 +192,42 @@ PROCESSES: tuple[Row, ...] = (
         (
             Panel(
                 "CPU by process",
-                "As the processes measure themselves.",
+                "As reported by each process.",
                 Unit.CORES,
                 [Target(f"sum by (pod, instance) ({_CPU})", "{{pod}} {{instance}}")],
                 width=8,
             ),
             Panel(
                 "Resident memory by process",
-                "As the processes measure themselves.",
+                "As reported by each process.",
                 Unit.BYTES,
-                [Target(f"sum by (pod, instance) ({_own('process_resident_memory_bytes')})", "{{pod}} {{instance}}")],
+                [
+                    Target(
+                        f"sum by (pod, instance) ({_select_process_metric('process_resident_memory_bytes')})",
+                        "{{pod}} {{instance}}",
+                    )
+                ],
                 width=8,
             ),
             Panel(
                 "Open files by process",
                 "Connections included.",
                 Unit.SHORT,
-                [Target(f"sum by (pod, instance) ({_own('process_open_fds')})", "{{pod}} {{instance}}")],
+                [
+                    Target(
+                        f"sum by (pod, instance) ({_select_process_metric('process_open_fds')})", "{{pod}} {{instance}}"
+                    )
+                ],
                 width=8,
             ),
             Panel(
-                "Memory of the containers",
-                "Working set, by which the kernel judges. Needs cAdvisor.",
+                "Container memory",
+                "Working set size. Needs cAdvisor.",
                 Unit.BYTES,
                 [Target(f"max by (pod) (container_memory_working_set_bytes{{{_PODS}}})", "{{pod}}")],
             ),
             Panel(
-                "CPU of the containers",
+                "Container CPU",
                 "Needs cAdvisor.",
                 Unit.CORES,
                 [

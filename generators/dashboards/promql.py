@@ -1,4 +1,4 @@
-"""The few shapes of query that the dashboards are made of."""
+"""PromQL builders for the dashboards."""
 
 from __future__ import annotations
 
@@ -15,27 +15,27 @@ WHERE = 'namespace=~"$namespace", job=~"$release"'
 
 
 def select(metric: Instrument[Any] | str, matchers: str = "", end: str = "") -> str:
-    """The series of these installations; ``end`` is _bucket, _sum or _count of a histogram."""
+    """Build a selector for the chosen installations. ``end`` is a histogram suffix: _bucket, _sum or _count."""
     name = metric if isinstance(metric, str) else metric.name
     return f"{name}{end}{{{', '.join(part for part in (WHERE, matchers) if part)}}}"
 
 
 def grown(metric: Instrument[Any] | str, by: Sequence[str] = (), matchers: str = "", *, end: str = "") -> str:
-    """How much a counter grew in the viewer's range.
+    """Build a query for a counter's increase over the dashboard's time range.
 
-    A series that began within it is taken whole: increase() would not see its first event.
+    A series that started within the range contributes its full value, because increase() would miss its first event.
     """
     series = select(metric, matchers, end)
     return f"{_sum(by)}(({series} unless {series} offset $__range) or increase({series}[$__range]))"
 
 
 def rate(metric: Instrument[Any] | str, by: Sequence[str] = (), matchers: str = "", *, end: str = "") -> str:
-    """A second, smoothed over the graph's own step."""
+    """Build a query for a counter's per-second rate."""
     return f"{_sum(by)}(rate({select(metric, matchers, end)}[$__rate_interval]))"
 
 
 def recent(metric: Instrument[Any] | str, by: Sequence[str] = (), matchers: str = "", *, end: str = "") -> str:
-    """How much a counter grew in one step of the graph."""
+    """Build a query for a counter's increase per graph interval."""
     return f"{_sum(by)}(increase({select(metric, matchers, end)}[$__interval]))"
 
 
@@ -46,17 +46,17 @@ def quantile(
     matchers: str = "",
     window: str = "$__rate_interval",
 ) -> str:
-    """Estimated from the buckets; nothing to show while nothing was measured."""
+    """Build a histogram quantile query, which has no value without observations."""
     return f"histogram_quantile({q}, {_sum(('le', *by))}(rate({select(metric, matchers, '_bucket')}[{window}])))"
 
 
 def most(metric: Instrument[Any] | str, by: Sequence[str] = (), matchers: str = "") -> str:
-    """The largest of several processes that see the same."""
+    """Build a query for the maximum across processes that report the same value."""
     return f"max {_by(by)}({select(metric, matchers)})"
 
 
 def or_zero(expr: str) -> str:
-    """Where there is nothing there were none, as long as any process of ours is scraped. Only for counts."""
+    """Default an empty result to 0 while any component is being scraped. Use only for counts."""
     return f"{expr} or on () 0 * max({select(process.BUILD_INFO)})"
 
 

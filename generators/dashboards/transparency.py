@@ -1,4 +1,4 @@
-"""For those who must trust it: who said what, who disagreed, what was held back, what was done."""
+"""The transparency dashboard: diagnoses, votes, dissent, guard refusals and actions."""
 
 from __future__ import annotations
 
@@ -9,26 +9,27 @@ from incident_commander.adapters.telemetry.instruments import consensus, inciden
 _TOP = 'rank="Top"'
 _OTHER = 'rank="Other"'
 _DECIDED = 'decision=~"Approved|Rejected"'
-_WAITED = quantile(0.9, incidents.APPROVAL_DURATION, (), _DECIDED, "$__range")
+_APPROVAL_LATENCY_P90 = quantile(0.9, incidents.APPROVAL_DURATION, (), _DECIDED, "$__range")
 _ANY_IS_RED = ((None, "green"), (1, "red"))
 
 
-def _table(title: str, description: str, expr: str) -> Panel:
+def _build_table_panel(title: str, description: str, expr: str) -> Panel:
     return Panel(title, description, Unit.SHORT, [Target(or_zero(expr), instant=True)], "table", decimals=0)
 
 
 TRANSPARENCY = Dashboard(
     uid="incident-commander-transparency",
     title="Incident Commander / Transparency",
-    description="Hypotheses, votes, dissent, suspicion, guard refusals and approvals: why it did what it did, or "
-    "nothing.",
+    description=(
+        "Hypotheses, votes, dissent, suspicion, guard refusals and approvals: why the operator did or did not act."
+    ),
     rows=(
         Row(
-            "What was thought",
+            "Diagnosis",
             (
                 Panel(
                     "Likeliest causes",
-                    "Diagnoses on record by their first hypothesis.",
+                    "Diagnoses by top hypothesis.",
                     Unit.SHORT,
                     [
                         Target(
@@ -43,7 +44,7 @@ TRANSPARENCY = Dashboard(
                 ),
                 Panel(
                     "Alternatives considered",
-                    "Hypotheses on record that were not the likeliest of their diagnosis.",
+                    "Hypotheses that ranked below the top one.",
                     Unit.SHORT,
                     [
                         Target(
@@ -59,7 +60,7 @@ TRANSPARENCY = Dashboard(
                 ),
                 Panel(
                     "Gaps in the evidence",
-                    "What diagnoses could not read: logs, metrics, objects. Their confidence is lower for it.",
+                    "Logs, metrics and objects that could not be read. Gaps lower the confidence of a diagnosis.",
                     Unit.SHORT,
                     [Target(recent(consensus.DIAGNOSIS_GAPS), "gaps")],
                     width=6,
@@ -68,18 +69,18 @@ TRANSPARENCY = Dashboard(
             ),
         ),
         Row(
-            "Who said what",
+            "Statements and votes",
             (
                 Panel(
                     "Statements by agent",
-                    "Signed statements that were written; an agent says the same thing once.",
+                    "Signed statements published. Agents do not republish unchanged statements.",
                     Unit.SHORT,
                     [Target(or_zero(recent(consensus.STATEMENTS, ("role", "type"))), "{{role}}: {{type}}")],
                     stack=True,
                 ),
-                _table(
+                _build_table_panel(
                     "Votes by agent, with reason",
-                    "All votes of this range. A reject or an abstention says why.",
+                    "All votes in the selected range, with the reasons for rejections and abstentions.",
                     grown(consensus.VOTES, ("role", "decision", "reason")),
                 ),
                 Panel(
@@ -99,29 +100,28 @@ TRANSPARENCY = Dashboard(
             ),
         ),
         Row(
-            "Who can be trusted",
+            "Agent trust",
             (
                 Panel(
                     "Voters",
-                    "Counting: n of the next round. Able: alive and not quarantined. Needed: equal votes for a "
-                    "decision. "
-                    "Able below needed: nothing can be decided.",
+                    "Counting: members of the next round. Able: running and not quarantined. Needed: the quorum. No "
+                    "decision is possible while Able is below Needed.",
                     Unit.SHORT,
                     [Target(most(consensus.CONSENSUS_MEMBERS, ("state",)), "{{state}}")],
                     width=8,
                 ),
                 Panel(
                     "Suspicion",
-                    "Rounds in which an agent was silent, late or not understood, since it exists. It takes no "
-                    "vote away.",
+                    "Total rounds in which an agent's statement was missing, late or invalid. A suspected agent can "
+                    "still vote.",
                     Unit.SHORT,
                     [Target(most(consensus.AGENT_SUSPICION, ("agent",)), "{{agent}}")],
                     width=8,
                 ),
                 Panel(
                     "In quarantine",
-                    "Yes: the agent was caught lying, and its votes count for nothing. The proof is in its Agent "
-                    "resource.",
+                    "Yes: the agent signed false or conflicting statements, and its votes are ignored. The proof is "
+                    "in its Agent resource.",
                     Unit.YES_NO,
                     [Target(most(consensus.AGENT_QUARANTINED, ("agent",)), "{{agent}}", instant=True)],
                     "stat",
@@ -130,15 +130,15 @@ TRANSPARENCY = Dashboard(
                     thresholds=_ANY_IS_RED,
                 ),
                 Panel(
-                    "Statements that did not count",
-                    "By offence and agent. BadSignature: somebody writes in its name. Silent: it did not vote.",
+                    "Rejected statements",
+                    "By agent and reason. BadSignature: possible forgery. Silent: the agent did not vote.",
                     Unit.SHORT,
                     [Target(recent(consensus.STATEMENTS_REFUSED, ("role", "reason")), "{{role}}: {{reason}}")],
                     stack=True,
                 ),
                 Panel(
-                    "Signing keys end in",
-                    "Time until the last key of each agent that counts now ends. Rotate with overlap before.",
+                    "Signing key expiry",
+                    "Time until each agent's last valid key expires. Rotate keys before then.",
                     Unit.SECONDS,
                     [
                         Target(
@@ -155,9 +155,9 @@ TRANSPARENCY = Dashboard(
             ),
         ),
         Row(
-            "What was held back",
+            "Guards, approvals and notifications",
             (
-                _table(
+                _build_table_panel(
                     "Guard refusals",
                     "Plans that a guard did not allow. Waiting: the guard may allow it later, as after a freeze "
                     "window.",
@@ -178,9 +178,8 @@ TRANSPARENCY = Dashboard(
                 ),
                 Panel(
                     "Approvals",
-                    "Asked: plans that a person was to approve. Expired: nobody decided, nothing was done. "
-                    "Overtaken: it "
-                    "resolved or the target went away meanwhile.",
+                    "Asked: approval was requested. Expired: no decision in time, so the plan was not executed. "
+                    "Overtaken: the problem resolved or the target was deleted first.",
                     Unit.SHORT,
                     [
                         Target(or_zero(grown(incidents.APPROVALS_REQUESTED)), "Asked", instant=True),
@@ -196,12 +195,12 @@ TRANSPARENCY = Dashboard(
                     thresholds=((None, "blue"),),
                 ),
                 Panel(
-                    "Wait for people (p90)",
-                    "Nine of ten decisions were faster, over the whole range; 0 when nobody was asked.",
+                    "Approval latency (p90)",
+                    "Time to approve or reject in the selected range; 0 if there were no decisions.",
                     Unit.SECONDS,
                     [
                         Target(
-                            or_zero(f"({_WAITED} >= 0)"),
+                            or_zero(f"({_APPROVAL_LATENCY_P90} >= 0)"),
                             instant=True,
                         )
                     ],
@@ -211,8 +210,9 @@ TRANSPARENCY = Dashboard(
                     thresholds=((None, "blue"),),
                 ),
                 Panel(
-                    "Messages to people",
-                    "Failed: the receiver did not accept it. Dropped: one too many at a time. Incidents say it, too.",
+                    "Notifications",
+                    "Failed: the destination did not accept the message. Dropped: delivery was abandoned. See the "
+                    "Incidents for details.",
                     Unit.SHORT,
                     [Target(grown(incidents.NOTIFICATIONS, ("result",)), "{{result}}", instant=True)],
                     "bargauge",
@@ -221,16 +221,17 @@ TRANSPARENCY = Dashboard(
                     thresholds=((None, "blue"),),
                 ),
                 Panel(
-                    "Until a message is there (p95)",
-                    "Of 20 messages 19 were faster, by destination.",
+                    "Notification latency (p95)",
+                    "Time to deliver a notification, by destination.",
                     Unit.SECONDS,
                     [Target(quantile(0.95, incidents.NOTIFICATION_DELAY, ("destination",)), "{{destination}}")],
                     "timeseries",
                     4,
                 ),
                 Panel(
-                    "Messages that did not arrive",
-                    "By destination. Each is said elsewhere, and an Event of its Incident has the reason.",
+                    "Undelivered notifications",
+                    "By destination. Delivery falls back to another destination, and an Event on the Incident gives "
+                    "the reason.",
                     Unit.SHORT,
                     [
                         Target(
@@ -247,16 +248,16 @@ TRANSPARENCY = Dashboard(
             ),
         ),
         Row(
-            "What was done",
+            "Actions",
             (
-                _table(
+                _build_table_panel(
                     "Steps by action and outcome",
-                    "What the executor carried out, found nothing to change for, was refused, or took back.",
+                    "Steps that were applied, changed nothing, were refused or were undone.",
                     grown(incidents.STEPS, ("action", "outcome")),
                 ),
                 Panel(
-                    "Was it proven?",
-                    "Pass: measured healthy. Fail: undone. Inconclusive: data was missing, handed to people.",
+                    "Verification results",
+                    "Pass: healthy. Fail: undone. Inconclusive: escalated because data was missing.",
                     Unit.SHORT,
                     [Target(grown(incidents.VERIFICATION_RESULTS, ("result",)), "{{result}}", instant=True)],
                     "bargauge",
@@ -265,9 +266,8 @@ TRANSPARENCY = Dashboard(
                     thresholds=((None, "blue"),),
                 ),
                 Panel(
-                    "Was it taken back?",
-                    "Attempts that were to be undone. Failed: the target does not show the old values, or nobody "
-                    "can tell.",
+                    "Undo results",
+                    "Failed: the previous values were not restored, or could not be confirmed.",
                     Unit.SHORT,
                     [Target(grown(incidents.UNDO_RESULTS, ("result",)), "{{result}}", instant=True)],
                     "bargauge",

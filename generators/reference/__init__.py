@@ -1,4 +1,4 @@
-"""What writes `docs/reference/`: made of the CRDs, the settings, the command line, and the code that decides."""
+"""Generators for `docs/reference/`, which read the CRDs, settings, CLI and decision code."""
 
 from pathlib import Path
 

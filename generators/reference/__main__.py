@@ -1,4 +1,4 @@
-"""`python -m generators.reference`: write every page of docs/reference/ again."""
+"""`python -m generators.reference`: regenerate docs/reference/."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The page of the built-in Runbooks, as they stand in `runbooks/`."""
+"""The reference for the built-in Runbooks in `runbooks/`."""
 
 from __future__ import annotations
 
@@ -17,25 +17,25 @@ _HEAD = """\
 
 <!-- Made by `make generate` from runbooks/; change that. -->
 
-What is tried for which cause. Of those that match, the highest priority comes first.
+If several Runbooks match a cause, the one with the highest priority is tried first.
 [How to change one](../runbooks.md#changing-a-built-in-runbook).
 
-## Those that act
+## Remediation Runbooks
 
 | Runbook | causes | on | actions | priority | when |
 |---|---|---|---|---|---|
 """
-_SURE = """
-## How sure a diagnosis must be
+_THRESHOLDS_HEAD = """
+## Confidence thresholds
 
-A fix needs a cause of so much confidence, whatever its Runbook says. A Runbook (`minConfidence` of its `match`) and a
-[policy](../policies.md) (`minConfidence`) may ask for more. The first row that fits counts.
+Every fix requires at least the confidence below. A Runbook (`minConfidence` of its `match`) and a
+[policy](../policies.md) (`minConfidence`) may require more. The first matching row applies.
 
-| what is done | if that is wrong | while nothing is done | confidence |
+| action | cost of a wrong diagnosis | cost of waiting | confidence |
 |---|---|---|---|
 """
-_PEOPLE = """
-## Those that hand over to people
+_ESCALATION_HEAD = """
+## Escalation Runbooks
 
 | Runbook | causes | message |
 |---|---|---|
@@ -43,21 +43,28 @@ _PEOPLE = """
 
 
 def page() -> str:
-    """The whole page."""
+    """Render the page."""
     books = [Runbook.model_validate(yaml.safe_load(file.read_text())) for file in sorted(ROOT.glob("runbooks/*.yaml"))]
-    acting = [book for book in books if _actions(book) != [ActionName.ESCALATE]]
+    acting = [book for book in books if _list_actions(book) != [ActionName.ESCALATE]]
     acting.sort(key=lambda book: (-book.spec.priority, book.metadata.name))
-    bars = [_row((s.what, s.if_wrong, s.while_waiting, f"{s.least} or more")) for s in STAKES]
+    thresholds = [_format_row((s.what, s.if_wrong, s.while_waiting, f"{s.least} or more")) for s in STAKES]
     return "".join(
-        [_HEAD, *map(_acting, acting), _SURE, *bars, _PEOPLE, *(_asking(book) for book in books if book not in acting)]
+        [
+            _HEAD,
+            *map(_format_remediation_row, acting),
+            _THRESHOLDS_HEAD,
+            *thresholds,
+            _ESCALATION_HEAD,
+            *(_format_escalation_row(book) for book in books if book not in acting),
+        ]
     )
 
 
-def _actions(book: Runbook) -> list[ActionName]:
+def _list_actions(book: Runbook) -> list[ActionName]:
     return [step.action for step in book.spec.steps]
 
 
-def _acting(book: Runbook) -> str:
+def _format_remediation_row(book: Runbook) -> str:
     spec = book.spec
     conditions = [*spec.preconditions, f"confidence {spec.match.min_confidence} or more"]
     if spec.match.alerts:
@@ -66,18 +73,18 @@ def _acting(book: Runbook) -> str:
         f"[{book.metadata.name}](../../runbooks/{book.metadata.name}.yaml)",
         ", ".join(spec.match.causes),
         ", ".join(spec.match.kinds) or "anything",
-        ", then ".join(_actions(book)),
+        ", then ".join(_list_actions(book)),
         str(spec.priority),
         f"{cell(spec.description)} Needs {', '.join(conditions)}.",
     )
-    return _row(columns)
+    return _format_row(columns)
 
 
-def _asking(book: Runbook) -> str:
+def _format_escalation_row(book: Runbook) -> str:
     message = book.spec.steps[0].parameters.get("message", "")
     link = f"[{book.metadata.name}](../../runbooks/{book.metadata.name}.yaml)"
-    return _row((link, ", ".join(book.spec.match.causes), cell(message)))
+    return _format_row((link, ", ".join(book.spec.match.causes), cell(message)))
 
 
-def _row(columns: Iterable[str]) -> str:
+def _format_row(columns: Iterable[str]) -> str:
     return f"| {' | '.join(columns)} |\n"

@@ -1,4 +1,4 @@
-"""The page of causes: what a diagnosis can name, on which object, and with which facts for runbooks."""
+"""The causes reference: each cause with its object and the facts available to Runbooks."""
 
 from __future__ import annotations
 
@@ -22,10 +22,11 @@ Quantities are Kubernetes quantities.
 
 
 def page() -> str:
-    """The whole page."""
+    """Render the page."""
     rows = [
-        f"| {cause} | {of.meaning} | {of.object} | {' '.join(f'`{fact}`' for fact in of.facts.split()) or 'none'} |\n"
-        for cause, of in ((cause, cause.record) for cause in Cause)
+        f"| {cause} | {record.meaning} | {record.object} | "
+        f"{' '.join(f'`{fact}`' for fact in record.facts.split()) or 'none'} |\n"
+        for cause, record in ((cause, cause.record) for cause in Cause)
     ]
     values = [
         f"| `{fact}` of {cause} | {meaning} |\n" for cause in Cause for fact, meaning in cause.record.values.items()
@@ -34,14 +35,14 @@ def page() -> str:
         [
             _HEAD,
             *rows,
-            "\n## Facts of every workload\n\nA cause of a workload or its pods may also have:\n\n",
-            _table(COMMON),
-            "\n## What facts may say\n\nThe policy's limits apply to everything that is suggested.\n\n",
-            _table(OF_SEVERAL),
+            "\n## Common workload facts\n\nA cause of a workload or its pods may also have:\n\n",
+            _format_table(COMMON),
+            "\n## Fact values\n\nThe policy's limits apply to everything that is suggested.\n\n",
+            _format_table(OF_SEVERAL),
             *values,
         ]
     )
 
 
-def _table(facts: Mapping[str, str]) -> str:
+def _format_table(facts: Mapping[str, str]) -> str:
     return "| fact | meaning |\n|---|---|\n" + "".join(f"| `{fact}` | {meaning} |\n" for fact, meaning in facts.items())

@@ -1,4 +1,4 @@
-"""The page of the command line: what each command's --help prints."""
+"""The CLI reference, generated from each command's --help."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ _HEAD = """# Commands
 
 <!-- Made by `make generate` from operator/incident_commander/cli; change that. -->
 
-Two programs in one package: `incident-commander` has all commands, and `kubectl incident` (kubectl runs
+The package has two executables: `incident-commander` has all commands, and `kubectl incident` (kubectl runs
 `kubectl-incident` from PATH) those that are about Incidents and the installation:
 PLUGIN.
 
-Exit codes: 0 done, or the answer is yes; 1 the answer is no; 2 the command line or the configuration is wrong;
-3 not found; 4 forbidden; 5 the API server is away or refused the object; 6 (of `verify`) nothing was decided yet;
-7 (of `notify --dry-run`) a NotificationPolicy is wrong, for example names a destination that does not exist.
+Exit codes: 0 success; 1 negative result, such as a failed check; 2 invalid arguments or configuration;
+3 not found; 4 forbidden; 5 the API server is unavailable or rejected the object; 6 (`verify`) no decision yet;
+7 (`notify --dry-run`) a NotificationPolicy is invalid, for example names a destination that does not exist.
 
 | command | |
 |---|---|
@@ -29,7 +29,7 @@ Exit codes: 0 done, or the answer is yes; 1 the answer is no; 2 the command line
 
 
 def leaves(app: typer.Typer | None = None, name: str = "incident-commander") -> Iterator[tuple[str, TyperCommand]]:
-    """Every command that does something, with the words that call it."""
+    """Yield every leaf command with its full command path."""
 
     def walk(command: object, path: str) -> Iterator[tuple[str, TyperCommand]]:
         if isinstance(command, TyperGroup):
@@ -42,7 +42,7 @@ def leaves(app: typer.Typer | None = None, name: str = "incident-commander") -> 
 
 
 def page() -> str:
-    """The whole page."""
+    """Render the page."""
     plugin = sorted({path.split()[1] for path, _ in leaves(plugin_app(), "kubectl-incident")})
     commands = [(path.removeprefix("incident-commander "), path, command) for path, command in leaves()]
     rows = [f"| [{name}](#{name.replace(' ', '-')}) | {_summary(command)} |\n" for name, _, command in commands]
@@ -56,5 +56,5 @@ def page() -> str:
 
 
 def _summary(command: TyperCommand) -> str:
-    """The first sentence or two of its help."""
+    """Return the first paragraph of the command's help."""
     return cell((command.help or "").split("\n\n", 1)[0])

@@ -1,4 +1,4 @@
-"""The pages of destinations, sinks and language models: what each type can be told."""
+"""The option references for destinations, audit sinks and language models."""
 
 from __future__ import annotations
 
@@ -10,50 +10,50 @@ from incident_commander.adapters import destinations, event_sinks, llm
 from incident_commander.ports import Driver
 
 _HEAD = """\
-# Options of destinations
+# Destination options
 
 <!-- Made by `make generate` from operator/incident_commander/adapters/destinations; change that. -->
 
-What each type in `notifications.destinations` can be told. [Destinations](../destinations.md) has examples, and what to
+Options for each type in `notifications.destinations`. [Destinations](../destinations.md) has examples, and what to
 create in each product.
 """
 _SINKS = """\
-# Options of sinks
+# Audit sink options
 
 <!-- Made by `make generate` from operator/incident_commander/adapters/event_sinks; change that. -->
 
-What each type in `audit.sinks` can be told. [The audit record](../audit.md) has examples.
+Options for each type in `audit.sinks`. [The audit record](../audit.md) has examples.
 """
 _MODELS = """\
-# Options of language models
+# Language model options
 
 <!-- Made by `make generate` from operator/incident_commander/adapters/llm; change that. -->
 
-What each type in `languageModels.models` can be told. [Language models](../language-models.md) has examples.
+Options for each type in `languageModels.models`. [Language models](../language-models.md) has examples.
 """
 _GUARDRAIL = """
-## Options of the guardrail
+## Guardrail options
 
-What `languageModels.guardrail` can be told.
+Options for `languageModels.guardrail`.
 """
 
 
 def page() -> str:
-    """Of destinations."""
-    return _HEAD + _table(destinations.DRIVERS)
+    """Render the destination options page."""
+    return _HEAD + _format_table(destinations.DRIVERS)
 
 
 def sinks() -> str:
-    """Of sinks of audit events."""
-    return _SINKS + _table(event_sinks.DRIVERS)
+    """Render the audit sink options page."""
+    return _SINKS + _format_table(event_sinks.DRIVERS)
 
 
 def models() -> str:
-    """Of language models."""
-    return _MODELS + _table(llm.DRIVERS) + _GUARDRAIL + _table(llm.GUARDRAILS)
+    """Render the language model options page."""
+    return _MODELS + _format_table(llm.DRIVERS) + _GUARDRAIL + _format_table(llm.GUARDRAILS)
 
 
-def _table(drivers: Mapping[str, Driver[Any]]) -> str:
+def _format_table(drivers: Mapping[str, Driver[Any]]) -> str:
     rows = [(name, option, text) for name, driver in drivers.items() for option, text in driver.settings.items()]
-    head = "\n| type | option | what it is |\n|---|---|---|\n"
+    head = "\n| type | option | description |\n|---|---|---|\n"
     return head + "".join(f"| `{name}` | `{option}` | {cell(text)} |\n" for name, option, text in rows)

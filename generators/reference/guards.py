@@ -1,4 +1,4 @@
-"""The page of guards: what each asks, and the reasons for which it says no."""
+"""The guards reference: each guard's check and refusal reasons."""
 
 from __future__ import annotations
 
@@ -15,25 +15,27 @@ _HEAD = """\
 
 <!-- Made by `make generate` from operator/incident_commander/guards; change that. -->
 
-All of this must hold immediately before every write. The executor asks every guard, in this order, and records in
-`status.execution.guards` what they found, but for a plain yes; the agents ask the same guards before they propose a
-plan and before they vote. What to do about each reason: [why was nothing done?](../why-nothing-was-done.md#guards) A
-reason marked with *passes* goes away with time, and a plan waits for that.
+Every guard must pass immediately before each write. The executor evaluates them in this order and records results in
+`status.execution.guards`, omitting plain passes. Agents evaluate the same guards before they propose a
+plan and before they vote. See [troubleshooting](../why-nothing-was-done.md#guards) for each reason. A
+reason marked *temporary* clears with time, and the plan is deferred until then.
 
-| guard | what must hold | reasons for a no |
+| guard | check | refusal reasons |
 |---|---|---|
 """
 
 
 def page() -> str:
-    """The whole page."""
+    """Render the page."""
     rows = []
     for name, guard in CHAIN:
-        reasons = [f"`{found.reason}`{' (*passes*)' if found.passes else ''}" for found in refusals([guard], _PACKAGE)]
-        rows.append(f"| `{name}` | {cell(_asks(guard))} | {', '.join(reasons)} |\n")
+        reasons = [
+            f"`{refusal.reason}`{' (*temporary*)' if refusal.passes else ''}" for refusal in refusals([guard], _PACKAGE)
+        ]
+        rows.append(f"| `{name}` | {cell(_describe_guard(guard))} | {', '.join(reasons)} |\n")
     return "".join([_HEAD, *rows])
 
 
-def _asks(guard: Guard) -> str:
-    """What the file says, and what the function adds."""
+def _describe_guard(guard: Guard) -> str:
+    """Join the guard's module and function docstrings."""
     return f"{prose(sys.modules[guard.__module__].__doc__)} {prose(guard.__doc__)}"

@@ -7,11 +7,11 @@ import re
 
 
 def prose(docstring: str | None) -> str:
-    """Each paragraph on one line."""
+    """Convert a docstring to Markdown, with one line per paragraph."""
     text = inspect.cleandoc(docstring or "").replace("``", "`")
     return "\n\n".join(re.sub(r"\s+", " ", part).strip() for part in text.split("\n\n"))
 
 
 def cell(text: str) -> str:
-    """Within a table."""
+    """Escape text for a Markdown table cell."""
     return re.sub(r"\s+", " ", text).strip().replace("|", "\\|")

@@ -1,4 +1,4 @@
-"""Which pages there are, and what is in each."""
+"""The list of reference pages and their generators."""
 
 from __future__ import annotations
 
@@ -37,17 +37,17 @@ _PAGES = {
 
 
 def pages() -> dict[Path, str]:
-    """Each file with the text that it should have."""
-    found = {REFERENCE / f"{name}.md": page() for name, page in _PAGES.items()}
-    found |= {REFERENCE / f"{crd.stem}.md": resources.page(crd) for crd in sorted((ROOT / "crds").glob("*.yaml"))}
-    return {**found, REFERENCE / report.SCHEMA: report.text()}
+    """Return the expected content of each reference file, by path."""
+    files = {REFERENCE / f"{name}.md": page() for name, page in _PAGES.items()}
+    files |= {REFERENCE / f"{crd.stem}.md": resources.page(crd) for crd in sorted((ROOT / "crds").glob("*.yaml"))}
+    return {**files, REFERENCE / report.SCHEMA: report.text()}
 
 
 def write() -> None:
-    """Write them, and remove what is no longer made."""
-    made = pages()
+    """Write all pages and delete obsolete ones."""
+    files = pages()
     REFERENCE.mkdir(exist_ok=True)
-    for file in set(REFERENCE.glob("*.*")) - set(made):
+    for file in set(REFERENCE.glob("*.*")) - set(files):
         file.unlink()
-    for file, text in made.items():
+    for file, text in files.items():
         file.write_text(text)

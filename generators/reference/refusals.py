@@ -1,4 +1,4 @@
-"""Which reasons a function may refuse with, and what it then says: read from its source and that of what it calls."""
+"""Static extraction of refusal reasons and messages from a function and its callees."""
 
 from __future__ import annotations
 
@@ -12,12 +12,15 @@ from datetime import timedelta
 from types import FunctionType, ModuleType
 from typing import Any
 
-_SAYS_NO = frozenset({"Refusal", "deny"})
+_REFUSAL_CALLS = frozenset({"Refusal", "deny"})
 
 
 @dataclass(frozen=True, slots=True)
 class Refused:
-    """``message`` has an ellipsis for what is only known when it happens. ``passes``: time alone may take it away."""
+    """A refusal found in source code.
+
+    ``message`` has ellipses for runtime values; ``passes`` marks it as temporary.
+    """
 
     reason: str
     message: str
@@ -26,52 +29,54 @@ class Refused:
 
 
 def refusals(functions: Iterable[object], package: str) -> list[Refused]:
-    """Each reason once, in the order in which the code comes to it. Only functions of ``package`` are followed."""
+    """Return each distinct refusal reason in source order, following calls only within ``package``."""
     seen: set[object] = set()
-    found = [refused for function in functions for refused in _follow(function, package, seen)]
-    return list({refused.reason: refused for refused in reversed(found)}.values())[::-1]
+    collected = [refused for function in functions for refused in _find_refusals(function, package, seen)]
+    return list({refused.reason: refused for refused in reversed(collected)}.values())[::-1]
 
 
-def _follow(function: object, package: str, seen: set[object]) -> Iterator[Refused]:
+def _find_refusals(function: object, package: str, seen: set[object]) -> Iterator[Refused]:
     if not isinstance(function, FunctionType) or not function.__module__.startswith(package) or function in seen:
         return
     seen.add(function)
     names = function.__globals__
-    for node in _in_order(ast.parse(textwrap.dedent(inspect.getsource(function)))):
+    for node in _walk_in_order(ast.parse(textwrap.dedent(inspect.getsource(function)))):
         if not isinstance(node, ast.Call):
             continue
-        if isinstance(node.func, ast.Name) and node.func.id in _SAYS_NO:
+        if isinstance(node.func, ast.Name) and node.func.id in _REFUSAL_CALLS:
             reason, message, *_ = node.args
             passes = any(keyword.arg == "retry_at" for keyword in node.keywords)
             # A reason forwarded from another package's exception is documented where it is raised.
             if not (isinstance(reason, ast.Attribute) and reason.attr == "reason"):
-                yield Refused(str(_value(reason, names)), _text(message, names), function.__module__, passes)
+                yield Refused(
+                    str(_resolve_value(reason, names)), _render_message(message, names), function.__module__, passes
+                )
         else:
-            yield from _follow(_value(node.func, names), package, seen)
+            yield from _find_refusals(_resolve_value(node.func, names), package, seen)
 
 
-def _in_order(node: ast.AST) -> Iterator[ast.AST]:
+def _walk_in_order(node: ast.AST) -> Iterator[ast.AST]:
     yield node
     for child in ast.iter_child_nodes(node):
-        yield from _in_order(child)
+        yield from _walk_in_order(child)
 
 
-def _value(node: ast.expr, names: Mapping[str, Any]) -> Any:
-    """What a constant, a global name or an attribute of a module stands for; None for anything else."""
+def _resolve_value(node: ast.expr, names: Mapping[str, Any]) -> Any:
+    """Resolve a constant, global name or module attribute. Return None for any other expression."""
     if isinstance(node, ast.Constant):
         return node.value
     if isinstance(node, ast.Name):
         return names.get(node.id)
     if isinstance(node, ast.Attribute):
-        above = _value(node.value, names)
+        above = _resolve_value(node.value, names)
         return getattr(above, node.attr, None) if isinstance(above, (ModuleType, type)) else None
     return None
 
 
-def _text(node: ast.expr, names: Mapping[str, Any]) -> str:
+def _render_message(node: ast.expr, names: Mapping[str, Any]) -> str:
     if isinstance(node, ast.JoinedStr):
-        return re.sub("…+", "…", "".join(_text(part, names) for part in node.values))
+        return re.sub("…+", "…", "".join(_render_message(part, names) for part in node.values))
     if isinstance(node, ast.FormattedValue):
         node = node.value
-    value = _value(node, names)
+    value = _resolve_value(node, names)
     return str(value) if isinstance(value, (str, int, timedelta)) and value != "" else "…"

@@ -14,29 +14,29 @@ _HEAD = f"""# {KIND}
 
 <!-- Made by `make generate` from agents/incident_agents/diagnosis/report/document.py; change that. -->
 
-What `incident-commander diagnose -o json` prints: one JSON object, in ASCII. How to use it: [diagnose](../diagnose.md).
+`incident-commander diagnose -o json` prints one ASCII JSON object. For usage, see [diagnose](../diagnose.md).
 
-`apiVersion` is `{API_VERSION}` and `kind` is `{KIND}`; the whole is a [JSON Schema]({SCHEMA}) as well. Within a
-version fields may be added; none is renamed, removed or given another meaning. What the schema does not require is
-absent when there is nothing to say. Texts of others (messages, log lines, names) are one line each, printable, and
-without secrets; still, treat them as text.
+`apiVersion` is `{API_VERSION}` and `kind` is `{KIND}`; a [JSON Schema]({SCHEMA}) is available. Within a
+version fields may be added; none is renamed, removed or given another meaning. Optional fields are
+omitted when empty. External text (messages, log lines, names) is reduced to one printable line
+with secrets redacted, but should still be treated as untrusted.
 """
 
 
 def schema() -> dict[str, Any]:
-    """As pydantic makes it of the model; but fields may be added, so that what it does not know is allowed."""
-    made = DiagnosisReport.model_json_schema(by_alias=True, mode="serialization")
-    for part in (made, *made["$defs"].values()):
+    """Return the report's JSON Schema. It allows unknown properties, because fields may be added."""
+    model_schema = DiagnosisReport.model_json_schema(by_alias=True, mode="serialization")
+    for part in (model_schema, *model_schema["$defs"].values()):
         part.pop("additionalProperties", None)
-    return {"$schema": "https://json-schema.org/draft/2020-12/schema", **made}
+    return {"$schema": "https://json-schema.org/draft/2020-12/schema", **model_schema}
 
 
 def page() -> str:
-    """The whole page."""
+    """Render the page."""
     whole = schema()
     return "\n".join([_HEAD, *table("", inlined(whole, whole["$defs"]))]) + "\n"
 
 
 def text() -> str:
-    """The schema's file."""
+    """Render the schema as JSON text."""
     return json.dumps(schema(), indent=2) + "\n"

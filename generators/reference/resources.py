@@ -1,4 +1,4 @@
-"""A page for each kind: every field with type, bounds, default and meaning, and every rule of the API server's."""
+"""A reference page per CRD: fields, types, bounds, defaults and validation rules."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ Schema = Mapping[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class Field:
-    """One field. ``path`` is written as kubectl explain does, with ``[]`` for each of a list."""
+    """A CRD field. ``path`` is in kubectl explain notation, with ``[]`` for list items."""
 
     path: str
     type: str
@@ -26,7 +26,7 @@ class Field:
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """What the API server refuses to store beyond types and bounds (CEL)."""
+    """A CEL validation rule."""
 
     path: str
     message: str
@@ -34,9 +34,9 @@ class Rule:
 
 
 def fields(schema: Schema, path: str = "", required: bool = False) -> Iterator[Field]:
-    """The schema's fields, depth first, in the order in which the CRD has them."""
+    """Yield the schema's fields depth-first, in CRD order."""
     if path:
-        yield Field(path, _type(schema), _default(schema), required, _meaning(schema))
+        yield Field(path, _format_type(schema), _format_default(schema), required, _get_description(schema))
     inner = schema
     while inner.get("type") == "array":
         path, inner = f"{path}[]", inner["items"]
@@ -48,7 +48,7 @@ def fields(schema: Schema, path: str = "", required: bool = False) -> Iterator[F
 
 
 def rules(schema: Schema, path: str = "") -> Iterator[Rule]:
-    """Its CEL rules, and those of everything in it."""
+    """Yield the CEL rules of the schema and all nested schemas."""
     for rule in schema.get("x-kubernetes-validations", []):
         yield Rule(path, _one_line(rule["message"]), _one_line(rule["rule"]))
     if "items" in schema:
@@ -60,7 +60,7 @@ def rules(schema: Schema, path: str = "") -> Iterator[Rule]:
 
 
 def page(crd: Path) -> str:
-    """The whole page of a CRD with one version."""
+    """Render the page for a single-version CRD."""
     spec = yaml.safe_load(crd.read_text())["spec"]
     version = spec["versions"][0]
     schema = version["schema"]["openAPIV3Schema"]
@@ -75,76 +75,82 @@ def page(crd: Path) -> str:
         f"`{spec['group']}/{version['name']}`, {spec['scope'].lower().replace('cluster', 'cluster-scoped')}, "
         f"`kubectl get {names['plural']}` or `{'`, `'.join(names['shortNames'])}`.",
         "",
-        *_columns(version.get("additionalPrinterColumns", [])),
+        *_format_columns(version.get("additionalPrinterColumns", [])),
     ]
     for part in ("spec", "status"):
         if part in schema["properties"]:
-            lines += _part(part, schema["properties"][part], part in schema.get("required", []))
-    lines += _rules(list(rules(schema)))
+            lines += _format_section(part, schema["properties"][part], part in schema.get("required", []))
+    lines += _format_rules(list(rules(schema)))
     return "\n".join(lines).rstrip() + "\n"
 
 
-def _columns(columns: list[Schema]) -> list[str]:
-    lines = ["## Columns", "", "| column | shown | what it says |", "|---|---|---|"]
+def _format_columns(columns: list[Schema]) -> list[str]:
+    lines = ["## Columns", "", "| column | shown | description |", "|---|---|---|"]
     for column in columns:
         shown = "with `-o wide`" if column.get("priority") else "always"
-        said = column.get("description") or ("Since when it exists." if column["name"] == "Age" else "")
-        lines.append(f"| {column['name'].upper()} | {shown} | {_cell(said)} |")
+        description = column.get("description") or ("Time since creation." if column["name"] == "Age" else "")
+        lines.append(f"| {column['name'].upper()} | {shown} | {_escape_cell(description)} |")
     return [*lines, ""]
 
 
-def _part(name: str, schema: Schema, required: bool) -> list[str]:
-    lines = [f"## {name}", "", "A field in **bold** must be given.", ""] if name == "spec" else [f"## {name}", ""]
+def _format_section(name: str, schema: Schema, required: bool) -> list[str]:
+    lines = [f"## {name}", "", "Fields in **bold** are required.", ""] if name == "spec" else [f"## {name}", ""]
     return [*lines, *table(name, schema, required), ""]
 
 
 def table(name: str, schema: Schema, required: bool = False) -> list[str]:
-    """The fields of a schema as a table."""
+    """Render a schema's fields as Markdown table rows."""
     lines = ["| field | type | default | meaning |", "|---|---|---|---|"]
     for field in fields(schema, name, required):
         path = f"**`{field.path}`**" if field.required and name == "spec" else f"`{field.path}`"
-        lines.append(f"| {path} | {field.type} | {field.default} | {_cell(field.meaning)} |")
+        lines.append(f"| {path} | {field.type} | {field.default} | {_escape_cell(field.meaning)} |")
     return lines
 
 
-def _rules(found: list[Rule]) -> list[str]:
-    if not found:
+def _format_rules(cel_rules: list[Rule]) -> list[str]:
+    if not cel_rules:
         return []
     lines = [
         "## Rules",
         "",
-        "Refused by the API server, with this message, where the expression (CEL) is not true.",
+        "The API server rejects an object with the given message if the CEL expression is false.",
         "",
     ]
-    lines += ["| of | message | expression |", "|---|---|---|"]
-    lines += [f"| `{rule.path}` | {_cell(rule.message)} | `{_cell(rule.expression)}` |" for rule in found]
+    lines += ["| field | message | expression |", "|---|---|---|"]
+    lines += [
+        f"| `{rule.path}` | {_escape_cell(rule.message)} | `{_escape_cell(rule.expression)}` |" for rule in cel_rules
+    ]
     return [*lines, ""]
 
 
-def _type(schema: Schema) -> str:
-    """In words, with the bounds."""
+def _format_type(schema: Schema) -> str:
+    """Describe a field's type and bounds."""
     kind = schema.get("type", "any")
     if kind == "array":
-        bounds = (_between(schema, "minItems", "maxItems", " entries") + _unique(schema)).removeprefix(", ")
-        return f"list{f' ({bounds})' if bounds else ''} of {_type(schema['items'])}"
+        bounds = (_format_bounds(schema, "minItems", "maxItems", " entries") + _format_uniqueness(schema)).removeprefix(
+            ", "
+        )
+        return f"list{f' ({bounds})' if bounds else ''} of {_format_type(schema['items'])}"
     if isinstance(schema.get("additionalProperties"), Mapping):
-        bounds = _between(schema, "minProperties", "maxProperties", " entries").removeprefix(", ")
-        return f"map{f' ({bounds})' if bounds else ''} of {_type(schema['additionalProperties'])}"
+        bounds = _format_bounds(schema, "minProperties", "maxProperties", " entries").removeprefix(", ")
+        return f"map{f' ({bounds})' if bounds else ''} of {_format_type(schema['additionalProperties'])}"
     if kind == "object" and schema.get("x-kubernetes-preserve-unknown-fields"):
         return "object, any fields"
     if "enum" in schema:
-        listed = [f"`{value}`" for value in schema["enum"] if value is not None]
-        return _cell(" or ".join(listed) if len(listed) <= 8 else "one of " + ", ".join(listed))
-    said = "int-or-string" if schema.get("x-kubernetes-int-or-string") else kind
+        choices = [f"`{value}`" for value in schema["enum"] if value is not None]
+        return _escape_cell(" or ".join(choices) if len(choices) <= 8 else "one of " + ", ".join(choices))
+    description = "int-or-string" if schema.get("x-kubernetes-int-or-string") else kind
     if schema.get("format") in ("date-time", "byte"):
-        said = {"date-time": "time (RFC 3339)", "byte": "base64"}[schema["format"]]
-    said += _between(schema, "minimum", "maximum", "") + _between(schema, "minLength", "maxLength", " characters")
+        description = {"date-time": "time (RFC 3339)", "byte": "base64"}[schema["format"]]
+    description += _format_bounds(schema, "minimum", "maximum", "") + _format_bounds(
+        schema, "minLength", "maxLength", " characters"
+    )
     if pattern := schema.get("pattern"):
-        said += f", matching `{pattern}`"
-    return _cell(said)
+        description += f", matching `{pattern}`"
+    return _escape_cell(description)
 
 
-def _between(schema: Schema, low: str, high: str, unit: str) -> str:
+def _format_bounds(schema: Schema, low: str, high: str, unit: str) -> str:
     at_least, at_most = schema.get(low), schema.get(high)
     if at_least is not None and at_most is not None:
         return f", {at_least} to {at_most}{unit}"
@@ -153,14 +159,14 @@ def _between(schema: Schema, low: str, high: str, unit: str) -> str:
     return f", at most {at_most}{unit}" if at_most is not None else ""
 
 
-def _unique(schema: Schema) -> str:
+def _format_uniqueness(schema: Schema) -> str:
     if schema.get("x-kubernetes-list-type") == "set":
-        return ", each once"
+        return ", unique"
     keys = schema.get("x-kubernetes-list-map-keys")
     return f", unique by {' and '.join(keys)}" if keys else ""
 
 
-def _default(schema: Schema) -> str:
+def _format_default(schema: Schema) -> str:
     if "default" not in schema or schema["default"] in ({}, []):
         return ""
     value = schema["default"]
@@ -169,7 +175,7 @@ def _default(schema: Schema) -> str:
     return f"`{str(value).lower() if isinstance(value, bool) else value}`"
 
 
-def _meaning(schema: Schema) -> str:
+def _get_description(schema: Schema) -> str:
     return _one_line(schema.get("description") or schema.get("items", {}).get("description", ""))
 
 
@@ -177,5 +183,5 @@ def _one_line(text: str) -> str:
     return re.sub(r"\s+", " ", text).strip()
 
 
-def _cell(text: str) -> str:
+def _escape_cell(text: str) -> str:
     return text.replace("|", "\\|")

@@ -1,20 +1,19 @@
-"""The tree of exceptions that cross a module boundary.
+"""Exceptions that cross module boundaries.
 
-``IncidentCommanderError`` is the root; everything below it is expected and handled by name.
-An exception outside of this tree is a defect.
+Subclasses of ``IncidentCommanderError`` are expected and handled explicitly. Any other exception is a bug.
 """
 
 from __future__ import annotations
 
 
 class IncidentCommanderError(Exception):
-    """Root of every error that the project raises on purpose."""
+    """Base class for all expected errors."""
 
 
 class ClusterError(IncidentCommanderError):
     """The API server (real or rehearsed) refused or failed a request.
 
-    ``status`` is the HTTP status (0 when no answer came); ``reason`` is the Kubernetes
+    ``status`` is the HTTP status (0 if there was no response); ``reason`` is the Kubernetes
     ``Status.reason`` ("NotFound", "Conflict", ...).
     """
 
@@ -36,7 +35,7 @@ class NotFound(ClusterError):
 
 
 class NotRecorded(ClusterError):
-    """A recording has nothing of this kind: whoever made it did not ask for it."""
+    """The recording did not capture this resource kind."""
 
     reason = "NotRecorded"
 
@@ -66,7 +65,7 @@ class Invalid(ClusterError):
 
 
 class Throttled(ClusterError):
-    """The API server asks to come back later (429, or 503 with Retry-After).
+    """The API server is throttling requests (429, or 503 with Retry-After).
 
     ``retry_after`` is in seconds.
     """
@@ -85,27 +84,27 @@ class DisruptionRefused(ClusterError):
 
 
 class Unavailable(ClusterError):
-    """No usable answer: connection refused, time-out, or a 5xx."""
+    """The API server is unavailable: connection refused, timeout or a 5xx response."""
 
     status, reason = 503, "ServiceUnavailable"
 
 
 class MetricsUnavailable(IncidentCommanderError):
-    """Prometheus could not be asked, or answered with an error. Never means "no data"."""
+    """Prometheus was unreachable or returned an error. Never raised for an empty result."""
 
 
 class QueryRefused(MetricsUnavailable):
-    """The query is no PromQL, as Prometheus or our own reading says: asking again does not help."""
+    """The query is invalid PromQL and must not be retried."""
 
 
 class LogsUnavailable(IncidentCommanderError):
-    """A container's log could not be read; the message says why."""
+    """A container's log could not be read."""
 
 
 class NotDelivered(IncidentCommanderError):
-    """A destination did not take a message; the message says why.
+    """A destination did not accept a message.
 
-    ``final``: it would never take this one. ``retry_after``: seconds that it wants to be left alone.
+    ``final`` marks a permanent failure. ``retry_after`` is the requested backoff in seconds.
     """
 
     def __init__(self, message: str, *, final: bool = False, retry_after: float = 0.0) -> None:
@@ -115,11 +114,11 @@ class NotDelivered(IncidentCommanderError):
 
 
 class NotListening(IncidentCommanderError):
-    """A chat cannot be listened to now; the message says why."""
+    """The connection that receives chat interactions is unavailable."""
 
 
 class NotAnswered(IncidentCommanderError):
-    """A language model gave no answer; the message says why. ``charged``: it may have worked, and cost money."""
+    """A language model request failed. ``charged`` is True if it may still have been billed."""
 
     def __init__(self, message: str, *, charged: bool = False) -> None:
         super().__init__(message)
@@ -127,11 +126,11 @@ class NotAnswered(IncidentCommanderError):
 
 
 class StoreError(IncidentCommanderError):
-    """A store of past Incidents cannot be read or written; the message says why."""
+    """The store of past Incidents cannot be read or written."""
 
 
 class BundleError(IncidentCommanderError):
-    """A folder is no incident bundle, or a bundle cannot be written; the message says why."""
+    """A directory is not a valid incident bundle, or a bundle cannot be written."""
 
 
 class Refusal(IncidentCommanderError):
@@ -146,20 +145,20 @@ class Refusal(IncidentCommanderError):
 
 
 class InvalidStatement(Refusal):
-    """An agent's statement or vote that does not count; ``reason`` says why."""
+    """An agent's statement or vote failed validation."""
 
 
 class InvalidCertificate(Refusal):
-    """A certificate that does not prove a quorum; ``reason`` says why."""
+    """A certificate does not prove a quorum."""
 
 
 class TooFewAgents(Refusal):
-    """Fewer members than tolerate one Byzantine fault: no round is opened."""
+    """There are too few agents to tolerate one Byzantine fault, so no round can be opened."""
 
     def __init__(self, found: int, needed: int) -> None:
         super().__init__(
             "TooFewAgents",
-            f"{found} agents have a key that counts now, at least {needed} are needed: "
+            f"{found} agents have a valid key, at least {needed} are needed: "
             "install more agents, or renew the keys in Agent.spec.publicKeys",
         )
 
@@ -167,7 +166,7 @@ class TooFewAgents(Refusal):
 class InvalidPayload(IncidentCommanderError):
     """External input that does not have the documented shape.
 
-    ``path`` is the place inside of the input, for example ``alerts[2].startsAt``.
+    ``path`` is the location in the input, for example ``alerts[2].startsAt``.
     """
 
     def __init__(self, path: str, message: str) -> None:
@@ -176,8 +175,8 @@ class InvalidPayload(IncidentCommanderError):
 
 
 class ConfigurationError(IncidentCommanderError):
-    """A setting is missing or contradictory; the message names the setting and the mend."""
+    """A setting is missing or inconsistent. The message names the setting and the fix."""
 
 
 class PartEnded(IncidentCommanderError):
-    """A part of a process, such as its watch, ended without being asked to."""
+    """A background task, such as a watch, exited unexpectedly."""

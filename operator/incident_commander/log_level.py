@@ -1,4 +1,4 @@
-"""How much the processes log."""
+"""Log levels."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import enum
 
 
 class LogLevel(enum.StrEnum):
-    """How much is logged."""
+    """The minimum severity that is logged."""
 
     DEBUG = "debug"
     INFO = "info"

@@ -1,6 +1,6 @@
-"""Where modules and names of earlier releases are now: what was written against them goes on working.
+"""Import aliases that keep the module paths and names of earlier releases working.
 
-A module that is asked for by an old path is the very module of the new one, so that every class exists once.
+An old path resolves to the same module object as the new one, so every class exists only once.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from types import ModuleType
 _TABLE = Path(__file__).with_name("moved.txt").read_text(encoding="utf-8")
 _ROWS = [line.split(" ") for line in _TABLE.splitlines()]
 MOVED: Mapping[str, str] = {old: new for old, new in _ROWS if ":" not in old}
-"""Old path → new path; what is below a moved package moved with it."""
+"""Old path → new path. Submodules move with their package."""
 MOVED_NAMES: Mapping[str, str] = {old: new for old, new in _ROWS if ":" in old}
 """Old ``module:name`` → its successor, or its shim in ``compat``."""
 
 
 def present(path: str) -> str | None:
-    """Where a module of this old path is now, or None where it did not move."""
+    """Return the current path of a moved module, or None if it has not moved."""
     start = path
     while start not in MOVED:
         start, dot, _ = start.rpartition(".")
@@ -63,9 +63,9 @@ class _MovedNamesLoader(SourceFileLoader):
 
 
 class _Moved:
-    """Finds old paths and modules with moved names. It comes first, or a moved package would be loaded twice.
+    """Import finder for old paths and modules with moved names. Must run first, or moved packages would load twice.
 
-    It has no base classes: to import ``importlib.abc`` takes a tenth of what a short command does.
+    It has no base class because importing ``importlib.abc`` adds 10% to the run time of a short command.
     """
 
     def find_spec(
@@ -95,13 +95,13 @@ class _Moved:
 
 
 def install() -> None:
-    """Let old paths be imported."""
+    """Install the import finder for old paths."""
     if not any(isinstance(finder, _Moved) for finder in sys.meta_path):
         sys.meta_path.insert(0, _Moved())
 
 
 def names_of(module: str) -> Callable[[str], object]:
-    """``__getattr__`` for a package that has the path of what was one module, and is in ``module`` now."""
+    """Return a ``__getattr__`` that forwards to ``module``, for a package that took over that module's old path."""
 
     def find(name: str) -> object:
         if name.startswith("__"):

@@ -35,8 +35,8 @@ groups:
           runbook_url: docs/runbooks/alerts/IncidentCommanderAlertsRejected.md
           summary: The gateway is rejecting notifications, and Alertmanager does not retry them.
           description: >-
-            Within 15 minutes {{ $value | humanize }} notifications were answered with {{ $labels.code }}: 401 and 403 are
-            the sender's token and its rights, 400, 413 and 415 what it sends.
+            Within 15 minutes {{ $value | humanize }} requests were rejected with {{ $labels.code }}. For 401 and 403, check
+            the sender's token and permissions; for 400, 413 and 415, check its payload.
       - alert: IncidentCommanderStormActive
         expr: max(incident_commander_open_storms) > 0 or max(incident_commander_gateway_storms) > 0
         for: 5m
@@ -110,7 +110,7 @@ groups:
           summary: API server requests from {{ $labels.component }} are failing.
           description: >-
             {{ $value | humanizePercentage }} of requests get a server error, a 429 or no response. Work is
-            tried again, and late.
+            retried and delayed.
       - alert: IncidentCommanderRightsMissing
         expr: |
           sum by (component) (rate(incident_commander_api_requests_total{code="403", verb="GET"}[10m])) > 0

@@ -1,4 +1,4 @@
-"""The words that everybody uses: resources of the group ``incidentcommander.io``, statements, causes, reasons.
+"""Shared API types: resources of the group ``incidentcommander.io``, statements, causes and reasons.
 
-Everybody may come in. It imports nothing but ``errors``.
+Any package may import this one. It imports only ``errors``.
 """

@@ -1,4 +1,4 @@
-"""Agent: a voter, its public keys, and what is known about its behaviour."""
+"""The Agent resource: a voter, its public keys and its trust status."""
 
 from __future__ import annotations
 
@@ -15,16 +15,16 @@ from incident_commander.api.role import Role
 
 @Rule("self.notBefore < self.notAfter", "notAfter must be later than notBefore")
 class PublicKey(Model):
-    """An Ed25519 public key, and when its signatures count."""
+    """An Ed25519 public key and its validity period."""
 
     key_id: Annotated[str, Field(pattern="^[0-9a-f]{64}$")]
     """SHA-256 of the raw public key, 64 hex digits."""
     public_key: Annotated[str, Field(pattern="^[0-9a-f]{64}$")]
     """Raw Ed25519 public key, 64 hex digits."""
     not_before: Timestamp
-    """Signatures count from then on."""
+    """Start of the key's validity."""
     not_after: Timestamp
-    """Signatures count until then."""
+    """End of the key's validity."""
 
 
 @Rule("self.role == oldSelf.role", "spec.role cannot be changed: create another Agent for another role")
@@ -32,7 +32,7 @@ class AgentSpec(Model):
     """Role and public keys. Written by the installer only."""
 
     role: Role
-    """Its duty; each asks a question of its own of a plan."""
+    """The agent's role, which determines the checks it runs on a plan."""
     service_account: ShortText = ""
     """Name of the ServiceAccount in the operator's namespace that writes its statements, agent-NAME."""
     public_keys: Annotated[
@@ -44,11 +44,11 @@ class AgentSpec(Model):
             "each public key can be listed once: remove the repeated one",
         ),
     ]
-    """Its keys; validity overlaps while keys are rotated."""
+    """The agent's public keys. Validity periods overlap during rotation."""
 
 
 class Offence(enum.StrEnum):
-    """Byzantine behaviour that is provable by what the agent itself signed, or did not."""
+    """Byzantine behaviour that can be proven from an agent's statements and their signatures."""
 
     BAD_SIGNATURE = "BadSignature"
     EQUIVOCATION = "Equivocation"
@@ -57,27 +57,27 @@ class Offence(enum.StrEnum):
 
 
 class Quarantine(Model):
-    """Why its votes do not count; people lift it by removing this."""
+    """Set while the agent's votes are ignored. Remove this field to lift the quarantine."""
 
     offence: Offence
-    """What it did."""
+    """The offence that caused the quarantine."""
     incident: ShortText
-    """Where: namespace/name of the Incident."""
+    """Namespace/name of the Incident in which the offence occurred."""
     since: Timestamp
-    """Its votes do not count from then on."""
+    """Time the quarantine started."""
     message: Message = ""
     proof: Annotated[list[Annotated[str, Field(max_length=65536)]], Field(max_length=4)] = []
     """The DSSE envelopes, as JSON text, that prove it."""
 
 
 class AgentStatus(Model):
-    """What is known about its behaviour. Written by the coordinator.
+    """The agent's trust status. Written by the coordinator.
 
-    An agent's heartbeat is a Lease of its own, so that it needs no right here.
+    The heartbeat is a separate Lease, so agents need no write permission here.
     """
 
     suspicion: Annotated[int, Field(ge=0)] = 0
-    """How often it was late, silent or self-contradicting; never takes a vote away by itself."""
+    """Number of late, missing or inconsistent statements. Suspicion alone never invalidates a vote."""
     quarantine: Quarantine | None = None
     conditions: Annotated[list[Condition], Field(max_length=8), Key("type")] = []
     """Conditions of the agent."""
@@ -91,10 +91,10 @@ class AgentStatus(Model):
     "!has(self.spec.serviceAccount) || self.spec.serviceAccount == '' "
     "|| self.spec.serviceAccount == 'agent-' + self.metadata.name",
     "spec.serviceAccount must be agent-NAME, NAME being the Agent's name: "
-    "admission tells by it whose annotations are written",
+    "admission uses it to determine which annotations the agent may write",
 )
 class Agent(Model):
-    """A voter, its public keys, and what is known about its behaviour."""
+    """A voter, with its public keys and trust status."""
 
     api_version: Literal["incidentcommander.io/v1alpha1"] = API_VERSION
     kind: Literal["Agent"] = "Agent"

@@ -20,12 +20,12 @@ class ConditionType(enum.StrEnum):
     VERIFIED = "Verified"
     RESOLVED = "Resolved"
     CLAIMED = "Claimed"
-    """Not a stage: whether a person has taken it over."""
+    """Whether a user has claimed the Incident. Not a stage."""
 
 
 class PolicyConditionType(enum.StrEnum):
-    """Of a policy: is it understood? Of a RemediationPolicy: may it ever let something be done? Of a
-    NotificationPolicy: do its messages arrive?
+    """Policy conditions: Accepted (valid), Effective (a RemediationPolicy can allow an action) and Delivering (a
+    NotificationPolicy's messages are delivered).
     """
 
     ACCEPTED = "Accepted"
@@ -43,7 +43,7 @@ def set_condition(
     generation: int,
     now: datetime,
 ) -> list[Condition]:
-    """The list with that condition set; ``status`` None is ``Unknown``. Order is kept, new ones go last."""
+    """Return the list with the condition replaced in place or appended. A ``status`` of None means ``Unknown``."""
     text = "Unknown" if status is None else str(status)
     old = next((c for c in conditions if c.type == type_), None)
     since = old.last_transition_time if old is not None and old.status == text else now
@@ -61,5 +61,5 @@ def set_condition(
 
 
 def find_condition(conditions: Sequence[Condition], type_: ConditionType | PolicyConditionType) -> Condition | None:
-    """The condition of that type, or None."""
+    """Return the condition of the given type, or None."""
     return next((c for c in conditions if c.type == type_), None)

@@ -1,8 +1,8 @@
-"""Whether an alert tells of what it watches, or only of its rule and its data source.
+"""Detection of alerts that reflect the state of their rule or data source rather than a measurement.
 
-Grafana alone says so. Its alerts change state for other reasons than their condition (no data, a failed query, a rule
-that was edited, paused or deleted, a series that is gone) and name them in an annotation. Source: grafana/grafana,
-pkg/services/ngalert/models/alert_rule.go (``StateReason...``) and state/compat.go.
+Grafana alerts also change state on missing data, a failed query, an edited, paused or deleted rule, or a missing
+series. Only Grafana reports this, in an annotation. Source: grafana/grafana, pkg/services/ngalert/models/alert_rule.go
+(``StateReason...``) and state/compat.go.
 """
 
 from __future__ import annotations
@@ -10,34 +10,34 @@ from __future__ import annotations
 from incident_commander.api.incident import Alert, AlertStatus
 
 STATE_REASON = "grafana_state_reason"
-"""The annotation; several reasons are joined by commas."""
+"""Annotation with the comma-separated reasons for a state change."""
 _UNMEASURED = frozenset({"NoData", "Error"})
-_AS_BEFORE = "KeepLast"
-_OF_THE_SOURCE = frozenset({"DatasourceNoData", "DatasourceError"})
-"""Names of alerts that stand in for one whose query had no answer."""
+_KEEP_LAST = "KeepLast"
+_DATA_SOURCE_ALERTS = frozenset({"DatasourceNoData", "DatasourceError"})
+"""Alerts that Grafana fires in place of a rule whose query failed or returned no data."""
 
 
 def of_data_source(alert: Alert) -> bool:
-    """Whether it is about a data source that does not answer, and stands in for an alert that asks it."""
-    return alert.name in _OF_THE_SOURCE
+    """Return True if the alert reports a failing data source in place of the rule that queries it."""
+    return alert.name in _DATA_SOURCE_ALERTS
 
 
 def measured(alert: Alert) -> bool:
-    """Whether somebody measured what the alert says. False: its query failed, or found nothing."""
+    """Return True if the alert is based on a measurement, rather than a failed or empty query."""
     if of_data_source(alert):
         return False
-    reasons = _reasons(alert)
-    return _AS_BEFORE in reasons or not _UNMEASURED & reasons
+    reasons = _parse_state_reasons(alert)
+    return _KEEP_LAST in reasons or not _UNMEASURED & reasons
 
 
 def proves_end(alert: Alert) -> bool:
-    """Whether the alert is over because its condition was measured, and holds no more.
+    """Return True if the alert resolved because its condition was measured to be false.
 
-    A reason that is not known here proves nothing either.
+    Any state reason, including an unknown one, makes the result False.
     """
-    return alert.status is AlertStatus.RESOLVED and not of_data_source(alert) and not _reasons(alert)
+    return alert.status is AlertStatus.RESOLVED and not of_data_source(alert) and not _parse_state_reasons(alert)
 
 
-def _reasons(alert: Alert) -> frozenset[str]:
-    told = alert.annotations.get(STATE_REASON, "")
-    return frozenset(reason for part in told.split(",") if (reason := part.strip()))
+def _parse_state_reasons(alert: Alert) -> frozenset[str]:
+    annotation = alert.annotations.get(STATE_REASON, "")
+    return frozenset(reason for part in annotation.split(",") if (reason := part.strip()))

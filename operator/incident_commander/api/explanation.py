@@ -1,4 +1,4 @@
-"""What language models make of the evidence of an Incident."""
+"""Language model output about an Incident's evidence."""
 
 from __future__ import annotations
 
@@ -15,36 +15,36 @@ from incident_commander.api.statement import Citation
 _Count = Annotated[int, Field(ge=0)]
 
 MOST_SURE = 40
-"""Percent. What a model supposes is never surer: nothing is planned on less than ``planning.stakes.LEAST``."""
+"""Maximum confidence of a model's suggestion, in percent. Below every threshold in ``planning.stakes``."""
 MOST_CHOICES = 40
 MOST_COMPARED = 10
-"""Past texts that are compared with an Incident. More of them found one more of 367."""
+"""Maximum number of past records compared with an Incident. Comparing more found one extra match in 367 cases."""
 MOST_UNANSWERED = 20
-"""Kinds of questions to models that are on record."""
+"""Maximum number of failed-request records."""
 
 
 class Claim(Model):
     """One sentence, and the evidence that it cites."""
 
     text: Text
-    """As the model words it."""
+    """The sentence as the model wrote it."""
     evidence: Annotated[list[Citation], Field(max_length=4)]
-    """What it rests on. That it exists is certain, not that it shows what is claimed."""
+    """The cited evidence. Citations are checked to exist, but not to support the claim."""
 
 
 class Suggestion(Claim):
-    """A cause that a model supposes where the rules know none. No plan is made for it, and nobody votes on it."""
+    """A cause that a model suggests when the rules find none. It is never planned for or voted on."""
 
     cause: Cause
-    """One of those that the rules know."""
+    """One of the built-in causes."""
     confidence: Annotated[int, Field(ge=0, le=MOST_SURE)]
-    """0-40: on so little nothing is done. Only what the rules find themselves counts for more."""
+    """Confidence in percent, capped at 40, which is too low to trigger any action."""
     model: ShortText
-    """Who supposes it."""
+    """The model that made the suggestion."""
 
 
 class Part(enum.StrEnum):
-    """Where in a post-incident text a sentence belongs."""
+    """A section of a post-incident summary."""
 
     SUMMARY = "Summary"
     CAUSE = "Cause"
@@ -53,122 +53,124 @@ class Part(enum.StrEnum):
 
 
 class Passage(Claim):
-    """A sentence of the draft of a post-incident text."""
+    """A sentence of the draft post-incident summary."""
 
     part: Part
-    """Where in the text it belongs."""
+    """The section that the sentence belongs to."""
 
 
 class Guess(Model):
-    """What an Incident may be about that names no target. Its own target stays as it is."""
+    """A suggested target for an Incident that has none. It does not change spec.targetRef."""
 
     target: TargetRef
     """The workload that a model picked."""
     finding: Text
-    """What the rules find wrong with it. Where that is nothing, the guess is dropped."""
+    """The problem that the rules found in that workload. A guess without a finding is dropped."""
 
 
 class Translation(Model):
-    """The news of the Incident in another language; names, commands and numbers are the same."""
+    """The Incident's status message in another language. Names, commands and numbers are unchanged."""
 
     language: ShortText
     """Language tag, for example de."""
     sentences: Annotated[list[Text], Field(max_length=4)]
-    """As the model words them."""
+    """The translated sentences."""
 
 
 class Likeness(Model):
-    """How near a past text is to what the Incident says, by its meaning."""
+    """Semantic similarity between a past record and this Incident."""
 
     uid: ShortText
-    """What memory knows it by."""
+    """UID of the past record."""
     percent: Annotated[int, Field(ge=0, le=100)]
-    """100: they mean the same."""
+    """Similarity in percent; 100 is identical in meaning."""
 
 
 class Answer(Model):
-    """One answer of a language model, on record."""
+    """A recorded language model response."""
 
     prompt: ShortText
-    """What was asked: name and version of the prompt."""
+    """Name and version of the prompt."""
     model: ShortText
-    """Who answered, as its product calls it."""
+    """The provider's name for the model."""
     name: ShortText = ""
-    """The same by its name in the settings; empty in older records."""
+    """The model's name in the configuration. Empty in older records."""
     input_tokens: _Count
-    """Tokens that it read."""
+    """Number of input tokens."""
     output_tokens: _Count
-    """Tokens that it wrote."""
+    """Number of output tokens."""
     cost: ShortText
-    """US dollars."""
+    """Cost in US dollars."""
     milliseconds: _Count
-    """How long it took."""
+    """Response latency in milliseconds."""
     at: Timestamp
-    """When it answered."""
+    """Time of the response."""
     evidence: ShortText
-    """SHA-256 of the evidence that it was sent."""
+    """SHA-256 of the evidence sent to the model."""
     context: Annotated[list[ShortText], Field(max_length=MOST_CHOICES + 1)] = []
-    """What it was told beside the Incident: the team's language, and the workloads to choose from."""
+    """Additional prompt inputs: the team's language and the candidate workloads."""
     said: LongText
-    """What it answered, without secrets: enough to play it back."""
+    """The response with secrets redacted, complete enough to replay."""
     sources: Annotated[list[ShortText], Field(max_length=5)] = []
-    """Documents that the product names for it."""
+    """Source documents cited by the provider."""
     used: _Count = 0
-    """How much of it was used."""
+    """Number of items in the response that were used."""
     dropped: Annotated[list[Text], Field(max_length=8)] = []
-    """What was not, each with the reason before it."""
+    """Discarded items, each prefixed with the reason."""
 
 
 class Unanswered(Model):
-    """Questions of one kind to one language model that brought no answer of use."""
+    """Requests with one prompt to one model that produced no usable response."""
 
     prompt: ShortText
-    """What was asked: name and version of the prompt."""
+    """Name and version of the prompt."""
     model: ShortText
-    """Who was asked, by its name in the settings; none: nobody, since the guardrail held the evidence back."""
+    """The model's name in the configuration, or none if the guardrail blocked the evidence."""
     result: ShortText
     """Failed, Misshapen, Blocked or NotPaid, as in the metrics."""
     why: Text
-    """What the last one came to."""
+    """Error of the last request."""
     times: _Count = 1
-    """How often it was tried."""
+    """Number of requests."""
     cost: ShortText
-    """US dollars for all of them."""
+    """Total cost of the requests in US dollars."""
     at: Timestamp
-    """When the last one was over."""
+    """Time the last request finished."""
 
 
 class Explanation(Model):
-    """What language models make of the evidence, after the end. Nothing is decided or done by it."""
+    """Language model output, generated after the Incident finishes. It never affects decisions or actions."""
 
     claims: Annotated[list[Claim], Field(max_length=2)] = []
-    """At most two sentences about a cause that the rules do not know; none where nothing was said that cites evidence.
+    """Up to two sentences about a cause that the rules do not recognise.
+
+    Only sentences that cite evidence are kept.
     """
     dropped: _Count = 0
-    """Sentences that were left out; ``answers`` has the reasons."""
+    """Number of discarded sentences; see ``answers`` for the reasons."""
     hypotheses: Annotated[list[Suggestion], Field(max_length=3)] = []
-    """Causes that a model supposes where the rules know none."""
+    """Causes that a model suggests when the rules find none."""
     guess: Guess | None = None
     summary: Annotated[list[Passage], Field(max_length=8)] = []
-    """Draft of a post-incident text."""
+    """Draft post-incident summary."""
     translation: Translation | None = None
     likenesses: Annotated[list[Likeness], Field(max_length=MOST_COMPARED), Key("uid")] = []
-    """By which past texts are ordered that have words in common with the Incident."""
+    """Similarity scores that rank the past records found by keyword search."""
     answers: Annotated[list[Answer], Field(max_length=8), Key("prompt")] = []
-    """Every answer, on record."""
+    """All recorded responses."""
     unanswered: Annotated[list[Unanswered], Field(max_length=MOST_UNANSWERED)] = []
-    """Every question without an answer of use, on record."""
+    """All requests that produced no usable response."""
     model: ShortText
-    """Name of the model that answered first; ``answers`` has each. Where nobody did, who was asked first."""
+    """The first model that responded or, if none did, the first one called."""
     prompt: ShortText
-    """What it was asked: name and version of the prompt."""
+    """Name and version of the prompt sent to that model."""
     input_tokens: _Count
-    """Tokens that it read."""
+    """Number of input tokens."""
     output_tokens: _Count
-    """Tokens that it wrote."""
+    """Number of output tokens."""
     cost: ShortText
-    """US dollars for all questions, answered or not."""
+    """Cost of all requests in US dollars, including failed ones."""
     milliseconds: _Count
-    """How long the first answer took."""
+    """Latency of the first response in milliseconds."""
     at: Timestamp
-    """When it was given."""
+    """Time of the first response."""

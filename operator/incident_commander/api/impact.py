@@ -1,4 +1,4 @@
-"""What an Incident cost: each figure with its formula, its source and how far it may be off."""
+"""The impact of an Incident: estimates with their formulas, sources and bounds."""
 
 from __future__ import annotations
 
@@ -14,20 +14,20 @@ SOURCE_ALERT, SOURCE_INCIDENT = "alert", "Incident"
 
 
 class Estimate(Model):
-    """A figure that was worked out."""
+    """An estimated value with its bounds and derivation."""
 
     value: Number
-    """The figure."""
+    """The estimated value."""
     low: Number
-    """It is no less than this."""
+    """Lower bound."""
     high: Number
-    """It is no more than this."""
+    """Upper bound."""
     unit: ShortText
-    """What is counted: min, users, % of the error budget, or a currency."""
+    """Unit: min, users, % of the error budget, or a currency."""
     formula: Text
-    """How it was worked out, with the numbers."""
+    """The calculation, with its input values."""
     source: ShortText
-    """What it rests on."""
+    """The data source."""
 
     @property
     def is_measured(self) -> bool:
@@ -36,38 +36,38 @@ class Estimate(Model):
 
 
 class ByHand(Model):
-    """How long it takes people to mend an incident on their own. What was avoided is held against that."""
+    """Baseline time for manual recovery, used to estimate avoided downtime."""
 
     minutes: Number
-    """From the first alert until all is well; half of the incidents took longer."""
+    """Median minutes from the first alert to recovery."""
     basis: Annotated[str, Field(min_length=1, max_length=256)]
-    """Whose incidents these were, of what time, and where that is written. It stands beside what follows from it."""
+    """Source of the baseline: which incidents, over what period. Shown with every derived estimate."""
 
 
 class Impact(Model):
-    """What it cost. What is not known is left out, and no number is made up."""
+    """Estimated impact of the Incident. Unknown values are omitted."""
 
     since: Timestamp
-    """When users began to feel it, as far as that was measured; else when the first alert began to fire."""
+    """Measured start of the user impact or, if unknown, the time the first alert fired."""
     until: Timestamp
-    """When that ended, or when it was looked at last."""
+    """End of the impact, or the time of the last measurement."""
     end_unconfirmed: bool | None = None
     """True if the alerts do not show when the outage ended: they resolved during a scrape gap, or the target was not
     seen to recover.
     """
     minutes: Estimate | None = None
-    """For how long it was felt."""
+    """Duration of the user impact."""
     failed: Estimate | None = None
-    """Which share of the requests of that time failed."""
+    """Proportion of requests that failed during the impact."""
     users: Estimate | None = None
-    """How many people were hit."""
+    """Number of affected users."""
     money: Estimate | None = None
-    """What it cost."""
+    """Financial cost."""
     error_budget: Estimate | None = None
-    """How much of the error budget it used up."""
+    """Error budget consumed."""
     profile: ShortText = ""
-    """Name of the ServiceProfile that says what a minute costs."""
+    """Name of the ServiceProfile that supplied the cost per minute."""
     by_hand: ByHand | None = None
-    """What that profile says of people who mend it on their own."""
+    """The ServiceProfile's manual recovery baseline."""
     unknown: Annotated[list[Text], Field(max_length=8)] = []
-    """What could not be worked out, and why."""
+    """Values that could not be estimated, with reasons."""

@@ -1,7 +1,7 @@
-"""Incident: the alerts, the target, and everything that was said, decided and done about them.
+"""The Incident resource: alerts, target, agent statements, decisions and changes.
 
-``.spec`` is written by the gateway and people, ``.status`` by the coordinator, ``.status.execution`` by the
-executor, and each agent writes its own two annotations. Admission policies keep it so.
+The gateway and users write ``.spec``, the coordinator ``.status``, the executor ``.status.execution``, and each agent
+its own two annotations. Admission policies enforce this.
 """
 
 from __future__ import annotations
@@ -46,14 +46,14 @@ EnvelopeText = Annotated[str, Field(max_length=65536)]
 
 
 class AlertStatus(enum.StrEnum):
-    """As Alertmanager writes it."""
+    """Alert status as reported by Alertmanager."""
 
     FIRING = "firing"
     RESOLVED = "resolved"
 
 
 class Alert(Model):
-    """One alert of Alertmanager."""
+    """An Alertmanager alert."""
 
     fingerprint: ShortText
     """Alertmanager's fingerprint of the label set."""
@@ -63,9 +63,9 @@ class Alert(Model):
     annotations: Annotated[dict[str, Text], Field(max_length=32)] = {}
     """Annotations of the alert."""
     starts_at: Timestamp
-    """When it began to fire."""
+    """Time the alert started firing."""
     ends_at: Timestamp | None = None
-    """When it was resolved."""
+    """Time the alert resolved."""
     generator_url: Annotated[Text, Field(alias="generatorURL")] = ""
     """Link to the rule's graph."""
 
@@ -76,47 +76,48 @@ class Alert(Model):
 
 
 class Approval(Model):
-    """A person's decision about one plan (kubectl incident approve, or reject)."""
+    """A user's decision on a plan (kubectl incident approve or reject)."""
 
     plan_digest: Annotated[str, Field(pattern="^sha256:[0-9a-f]{64}$")]
-    """Digest of the plan that is decided about: status.plan.digest."""
+    """Digest of the plan, from status.plan.digest."""
     decision: Annotated[str, Field(pattern="^(Approve|Reject)$")]
     """Approve or Reject."""
     approver: ShortText
-    """User name of who decides. Admission refuses any other than the one who asks."""
+    """Name of the deciding user. Must match the authenticated user."""
     reason: Text = ""
-    """Why, for the record."""
+    """Reason for the decision, for the audit trail."""
 
 
 class UndoRequest(Model):
-    """A person's wish to take back what was done (kubectl incident undo)."""
+    """A user's request to undo an executed plan (kubectl incident undo)."""
 
     plan_digest: Annotated[str, Field(pattern="^sha256:[0-9a-f]{64}$")]
-    """Digest of the plan whose effect is to be taken back."""
+    """Digest of the plan to undo."""
     requester: ShortText
-    """User name of who asks. Admission refuses any other."""
+    """Name of the requesting user. Must match the authenticated user."""
     reason: Text = ""
-    """Why, for the record."""
+    """Reason for the request, for the audit trail."""
 
 
 class Claim(Model):
-    """A person works on it, and the operator looks on: it goes on to diagnose and to propose, and changes nothing
-    (kubectl incident claim).
+    """Set while a user handles the Incident (kubectl incident claim).
+
+    The operator still diagnoses and proposes plans, but makes no changes.
     """
 
     by: ShortText
-    """User name of who took it over. Admission refuses any other than the one who asks."""
+    """Name of the claiming user. Must match the authenticated user."""
     at: Timestamp
-    """When."""
+    """Time of the claim."""
 
 
 class Snooze(Model):
-    """Reminders and steps of escalation wait (kubectl incident snooze). Nothing else does."""
+    """Pauses reminders and escalation steps (kubectl incident snooze). Remediation continues."""
 
     by: ShortText
-    """User name of who asked for it. Admission refuses any other than the one who asks."""
+    """Name of the requesting user. Must match the authenticated user."""
     until: Timestamp
-    """When they go on."""
+    """Time at which reminders and escalation resume."""
 
 
 @Rule(
@@ -124,30 +125,30 @@ class Snooze(Model):
     "&& self.targetRef.kind == oldSelf.targetRef.kind && self.targetRef.name == oldSelf.targetRef.name "
     "&& (has(self.targetRef.__namespace__) ? self.targetRef.__namespace__ : '') "
     "== (has(oldSelf.targetRef.__namespace__) ? oldSelf.targetRef.__namespace__ : ''))",
-    "spec.targetRef cannot be changed once it is set: plans and votes rest on it; "
+    "spec.targetRef cannot be changed once it is set: plans and votes depend on it; "
     "create another Incident for another target",
 )
 @Rule(
     "!has(oldSelf.approval) || (has(self.approval) "
     "&& (self.approval == oldSelf.approval || self.approval.planDigest != oldSelf.approval.planDigest))",
-    "spec.approval cannot be changed or removed once this plan is decided about; "
-    "to take back what was done use spec.undo (kubectl incident undo)",
+    "spec.approval cannot be changed or removed once this plan is decided; to revert the plan use spec.undo "
+    "(kubectl incident undo)",
 )
 @Rule(
     "!has(oldSelf.undo) || (has(self.undo) "
     "&& (self.undo == oldSelf.undo || self.undo.planDigest != oldSelf.undo.planDigest))",
-    "spec.undo cannot be changed or removed once this plan's undo is asked for",
+    "spec.undo cannot be changed or removed once this plan's undo is requested",
 )
 class IncidentSpec(Model):
-    """What happened, to what. Written by the gateway and by people."""
+    """The alerts, target and user decisions. Written by the gateway and by users."""
 
     alerts: Annotated[list[Alert], Field(max_length=50), Key("fingerprint"), Whole()] = []
-    """The alerts that this Incident is about.
+    """The alerts grouped into this Incident.
 
-    Whole, since a record of who wrote each label of fifty alerts would double what a write costs.
+    Entries are atomic, because tracking field ownership for every label would double the cost of a write.
     """
     omitted_alerts: Annotated[int, Field(ge=0)] = 0
-    """Alerts that belong here and are only counted: beyond the list's bound, or truncated by Alertmanager."""
+    """Number of further alerts that exceeded the list's limit or were truncated by Alertmanager."""
     severity: Severity = Severity.WARNING
     """Severity, from the alerts' labels."""
     target_ref: Annotated[
@@ -158,17 +159,15 @@ class IncidentSpec(Model):
             "targetRef needs a kind and a name; leave targetRef out when no alert names a target",
         ),
     ] = None
-    """The workload, node or volume that it is about. Left out when no alert names one: then the Incident is diagnosed
-    and escalated.
-    """
+    """The affected workload, node or volume. If no alert names one, the Incident is diagnosed and escalated."""
     description: LongText = ""
-    """For people."""
+    """Human-readable description of the problem."""
     group_key: Text = ""
     """Alertmanager's group key."""
     predicted: bool = False
-    """Nothing fires yet: a forecast says that it will."""
+    """True if the Incident comes from a forecast and no alert is firing yet."""
     storm: bool = False
-    """Stands for an alert storm of the namespace."""
+    """True if the Incident represents an alert storm in its namespace."""
     approval: Annotated[Approval | None, Whole()] = None
     undo: Annotated[UndoRequest | None, Whole()] = None
     claim: Annotated[Claim | None, Whole()] = None
@@ -176,16 +175,16 @@ class IncidentSpec(Model):
 
     @property
     def about(self) -> str:
-        """The target with what tells it from others of its name, as agents sign it: ``apps/v1 Deployment/shop/web u``.
+        """The target's identity as agents sign it: ``apps/v1 Deployment/shop/web UID``.
 
-        An incarnation that is not known has no UID; ``nothing`` is no target at all.
+        The UID is omitted if unknown. Without a target, the value is ``nothing``.
         """
         ref = self.target_ref
         return " ".join(filter(None, (ref.api_version, str(ref), ref.uid)))[:1024] if ref is not None else "nothing"
 
 
 class Phase(enum.StrEnum):
-    """Where the Incident stands. For people; machines read the conditions."""
+    """Current lifecycle phase, for display. Automation should read the conditions."""
 
     PENDING = "Pending"
     DIAGNOSING = "Diagnosing"
@@ -201,17 +200,17 @@ class Phase(enum.StrEnum):
 
     @property
     def terminal(self) -> bool:
-        """Whether nothing more will be done by itself."""
+        """Whether automatic processing has finished."""
         return self in (Phase.RESOLVED, Phase.ESCALATED, Phase.CLOSED)
 
     @property
     def before_acting(self) -> bool:
-        """Whether no fix is being carried out yet."""
+        """Whether execution has not started yet."""
         return self in (Phase.PENDING, Phase.DIAGNOSING, Phase.PLANNING, Phase.VOTING, Phase.AWAITING_APPROVAL)
 
 
 class Outcome(enum.StrEnum):
-    """How it ended."""
+    """The final result of an Incident."""
 
     REMEDIATED = "Remediated"
     PREVENTED = "Prevented"
@@ -225,64 +224,64 @@ class Outcome(enum.StrEnum):
 
 
 class Member(Model):
-    """A voter of a round, with the keys that count in it."""
+    """A voter in a round, with its valid keys."""
 
     agent: ShortText
     """Name of the Agent."""
     role: ShortText
-    """Its role."""
+    """Role of the Agent."""
     key_ids: Annotated[list[ShortText], Field(max_length=4)]
-    """Its keys that count in this round."""
+    """IDs of the agent's keys that are valid in this round."""
     quarantined: bool = False
-    """A quarantined member counts in n, and its vote does not count."""
+    """A quarantined member is included when computing the quorum, but its vote is ignored."""
 
 
 class RecordedVote(Model):
-    """A vote that was verified, with the envelope that proves it."""
+    """A verified vote and its signed envelope."""
 
     agent: ShortText
     """Name of the Agent."""
     role: ShortText
-    """Its role."""
+    """Role of the Agent."""
     decision: Decision
     """The vote."""
     reason: ShortText
     """CamelCase reason."""
     message: Message = ""
     at: Timestamp
-    """When it was signed."""
+    """Time the vote was signed."""
     envelope: EnvelopeText
-    """DSSE envelope as JSON text: the proof."""
+    """The signed DSSE envelope as JSON text."""
 
 
 class Certificate(Model):
-    """The proof of the quorum; kubectl incident verify checks it offline.
+    """Proof that a quorum approved the plan; kubectl incident verify checks it offline.
 
-    It holds everything needed for that, but the public keys.
+    Verification needs only this and the public keys.
     """
 
     incident_uid: ShortText
     """UID of the Incident."""
     round: Annotated[int, Field(ge=1, le=16)]
-    """The round."""
+    """Round number."""
     plan_digest: ShortText
     """Digest of the plan that was approved."""
     members: Annotated[list[Member], Field(max_length=64), Key("agent")]
-    """Everybody who could vote in the round."""
+    """All agents eligible to vote in the round."""
     faults: int
-    """f: how many Byzantine members are tolerated."""
+    """Number of Byzantine members tolerated (f)."""
     quorum: int
-    """Votes that were needed."""
+    """Number of approvals required."""
     issued_at: Timestamp
-    """When it was drawn up."""
+    """Time the certificate was issued."""
     expires_at: Timestamp
-    """Not valid from then on: the earliest end of its votes."""
+    """Expiry of the certificate, which is the earliest expiry of its votes."""
     envelopes: Annotated[list[EnvelopeText], Field(max_length=64)]
     """The approving votes: DSSE envelopes as JSON text."""
 
 
 class RoundDecision(enum.StrEnum):
-    """How a round ended; Open while it has not."""
+    """The result of a round, or Open while voting is in progress."""
 
     OPEN = "Open"
     CERTIFIED = "Certified"
@@ -291,76 +290,73 @@ class RoundDecision(enum.StrEnum):
     STALE = "Stale"
     """The target changed while the round was open: the plan's digest no longer fits."""
     OUTDATED = "Outdated"
-    """The target changed while a person was waited for, or somebody took the Incident over.
-
-    Nobody's failure: it uses up no round.
-    """
+    """The target changed while awaiting approval, or a user claimed the Incident. Exempt from the round limit."""
 
 
 MOST_ROUNDS = 16
 MOST_ATTEMPTS = 8
-"""Attempts that are kept; the oldest make room."""
+"""Maximum number of attempts retained. The oldest are dropped first."""
 
 
 class PastRound(Model):
-    """A round that ended without being carried out."""
+    """A finished round whose plan was not executed."""
 
     round: int
-    """The round."""
+    """Round number."""
     plan_digest: ShortText
     """Digest of the plan that was voted on."""
     runbook: ShortText = ""
-    """Name of its Runbook."""
+    """Name of the plan's Runbook."""
     decision: RoundDecision
-    """How it ended."""
+    """Result of the round."""
     approvals: int
-    """Votes for it."""
+    """Number of approving votes."""
     rejections: int
-    """Votes against it."""
+    """Number of rejecting votes."""
     message: Message = ""
 
 
 class Consensus(Model):
-    """The current round of votes, and the ones before."""
+    """The current voting round and the history of earlier rounds."""
 
     round: Annotated[int, Field(ge=0, le=MOST_ROUNDS)] = 0
     """The current round; 0 before the first."""
     plan_digest: ShortText = ""
     """Digest of the plan that is voted on."""
     members: Annotated[list[Member], Field(max_length=64), Key("agent")] = []
-    """Everybody who can vote in this round; fixed while it is open."""
+    """All agents eligible to vote. Fixed while the round is open."""
     faults: int = 0
-    """f: how many Byzantine members are tolerated."""
+    """Number of Byzantine members tolerated (f)."""
     quorum: int = 0
-    """Equal votes that decide."""
+    """Number of matching votes required for a decision."""
     opened_at: Timestamp | None = None
     """When the round was opened."""
     deadline: Timestamp | None = None
-    """When it expires."""
+    """Time the round expires."""
     decision: RoundDecision = RoundDecision.OPEN
-    """How the round stands."""
+    """State of the round."""
     votes: Annotated[list[RecordedVote], Field(max_length=64), Key("agent")] = []
     """The votes that were verified, with their envelopes."""
     certificate: Certificate | None = None
     history: Annotated[list[PastRound], Field(max_length=MOST_ROUNDS), Key("round")] = []
-    """The rounds before."""
+    """Earlier rounds."""
 
 
 class ApprovalState(Model):
-    """What is awaited from a person, or what was decided."""
+    """The state of the approval request."""
 
     required: bool = False
-    """A person must approve."""
+    """Whether the plan requires a user's approval."""
     plan_digest: ShortText = ""
-    """The plan to decide about."""
+    """Digest of the plan to approve or reject."""
     expires_at: Timestamp | None = None
-    """Without a decision until then, nothing is done."""
+    """Approval deadline. An expired plan is not executed."""
     decided_by: ShortText = ""
-    """Who decided."""
+    """The user who approved or rejected the plan."""
 
 
 class StepOutcome(enum.StrEnum):
-    """What became of one step. Intended means: recorded before the write, outcome not yet known."""
+    """The result of a step. Intended is recorded before the write, while the result is unknown."""
 
     INTENDED = "Intended"
     APPLIED = "Applied"
@@ -373,28 +369,28 @@ class StepOutcome(enum.StrEnum):
 
 
 class StepRecord(Model):
-    """One step of an attempt: intent before, outcome after. Enough to resume or to undo by itself."""
+    """The intent and result of one step, with everything needed to resume or undo it."""
 
     name: ShortText
     """Name of the step."""
     action: ActionName
-    """Entry of the catalogue."""
+    """Name of the action."""
     target: TargetRef
     """The object that is written to."""
     verb: Verb
-    """What is asked of the API server."""
+    """Type of API request."""
     subresource: ShortText | None = None
-    """For example resize."""
+    """Subresource to write, for example resize."""
     operations: Annotated[list[Operation], Field(max_length=32)] = []
-    """JSON Patch that is carried out."""
+    """The JSON Patch to apply."""
     pre_image: Annotated[list[FieldValue], Field(max_length=32)] = []
-    """Values of the changed fields before."""
+    """Values of the changed fields before the write."""
     undo_operations: Annotated[list[Operation], Field(max_length=32)] = []
-    """JSON Patch that takes it back."""
+    """The JSON Patch that undoes the step."""
     undo_possible: bool = False
-    """Whether it can be taken back."""
+    """Whether the step can be undone."""
     outcome: StepOutcome
-    """Intended: recorded before the write, outcome not yet known."""
+    """Result of the step. Intended is recorded before the write, while the result is unknown."""
     reason: ShortText = ""
     """CamelCase reason."""
     message: Message = ""
@@ -405,7 +401,7 @@ class StepRecord(Model):
     observed_resource_version: ShortText = ""
     """resourceVersion that was the precondition of the write."""
     result_generation: Generation | None = None
-    """``metadata.generation`` right after the write: tells our own change from a later one."""
+    """``metadata.generation`` just after the write, used to detect later changes."""
     reverted_by: ShortText | None = None
     """Field manager that reverted this step before the operator did."""
     helm_release: ShortText | None = None
@@ -413,58 +409,58 @@ class StepRecord(Model):
 
 
 def attempt_id(round_: int, plan_digest: str) -> str:
-    """Of the one attempt that a plan has in its round: the same for whoever makes or checks it."""
+    """Return the deterministic ID of a plan's only attempt in a round."""
     return f"{round_}-{plan_digest[7:23]}"
 
 
 class Attempt(Model):
-    """One certified plan being carried out."""
+    """One execution of a certified plan."""
 
     id: ShortText
     """Unique per Incident UID, round and digest."""
     round: int
-    """Round that certified it."""
+    """The round that certified the plan."""
     plan_digest: ShortText
     """Digest of the plan."""
     runbook: ShortText = ""
     """Name of the Runbook."""
     started_at: Timestamp
-    """When its intent was recorded."""
+    """Time the intent was recorded."""
     finished_at: Timestamp | None = None
-    """When it ended."""
+    """Time the attempt finished."""
     outcome: StepOutcome
-    """What became of it."""
+    """Result of the attempt."""
     reason: ShortText = ""
     """CamelCase reason."""
     message: Message = ""
     steps: Annotated[list[StepRecord], Field(max_length=MAX_STEPS), Key("name")] = []
     """One record per step."""
     fingerprints: Annotated[list[ShortText], Field(max_length=50)] = []
-    """Alert fingerprints at the time: the loop detector's key together with the runbook."""
+    """Alert fingerprints at the time of the attempt. Used with the Runbook name to detect remediation loops."""
 
 
 class GuardResult(Model):
-    """What one guard said at the last check."""
+    """The latest result of one guard."""
 
     guard: ShortText
     """Name of the guard."""
     allowed: bool
-    """What it said."""
+    """Whether the guard allowed the plan."""
     reason: ShortText
     """CamelCase reason."""
     message: Text = ""
-    """What was found and what to do."""
+    """The guard's finding and the next step."""
 
 
 class Execution(Model):
-    """What was written to the cluster. Written by the executor only."""
+    """The changes made to the cluster. Written only by the executor."""
 
     attempts: Annotated[list[Attempt], Field(max_length=MOST_ATTEMPTS), Key("id")] = []
-    """Every certified plan that was taken up, also those that were refused or changed nothing."""
+    """All execution attempts, including those that were refused or changed nothing."""
     guards: Annotated[list[GuardResult], Field(max_length=32), Key("guard")] = []
-    """What the guards found at the last check. One that said yes and nothing else is left out."""
+    """The latest guard results. Guards that passed without a message are omitted."""
     waiting_until: Timestamp | None = None
-    """A guard that passes with time (cooldown, budget, freeze window) refuses until then."""
+    """Time until which a time-based guard (cooldown, budget, freeze window) defers execution."""
 
 
 class CheckResult(enum.StrEnum):
@@ -481,26 +477,26 @@ class Check(Model):
     name: ShortText
     """Name of the check."""
     result: CheckResult
-    """Missing data is Inconclusive, never Pass."""
+    """Result of the check. Missing data is Inconclusive, never Pass."""
     message: Text = ""
-    """What was found."""
+    """Details of the result."""
     reason: ShortText | None = None
     """CamelCase reason, if the check has one."""
 
 
 class Verification(Model):
-    """The measurement of the last attempt."""
+    """Verification of the latest attempt."""
 
     attempt_id: ShortText = ""
-    """The attempt that is measured."""
+    """ID of the attempt being verified."""
     started_at: Timestamp | None = None
-    """When the measurement began."""
+    """Time verification started."""
     deadline: Timestamp | None = None
-    """End of the window."""
+    """End of the verification window."""
     well_since: Timestamp | None = None
-    """When the workload became healthy after the change; left out where that did not last for 90 seconds."""
+    """Time the workload became healthy after the change. Omitted unless it stayed healthy for 90 seconds."""
     result: CheckResult | None = None
-    """The verdict; left out while it is open."""
+    """Overall result. Omitted while verification is in progress."""
     checks: Annotated[list[Check], Field(max_length=16)] = []
     """The latest result of each check."""
     message: Message = ""
@@ -509,48 +505,48 @@ class Verification(Model):
 
 
 class TimelineEntry(Model):
-    """One thing that happened; the story in order."""
+    """An event in the Incident's timeline."""
 
     at: Timestamp
-    """When."""
+    """Time of the event."""
     actor: ShortText
-    """Who: coordinator, executor, an agent or a person."""
+    """Source of the event: the coordinator, the executor, an agent or a user."""
     reason: ShortText
     """CamelCase reason."""
     message: Text = ""
-    """What happened."""
+    """Description of the event."""
     serial: Annotated[int, Field(ge=1)] | None = None
-    """Counts all entries of the Incident from 1. With its UID it names one for good; a full list drops some."""
+    """Sequence number, starting at 1. Stays the same when other entries are dropped from a full timeline."""
     previous_digest: ShortText | None = None
-    """SHA-256 of the entry before, as canonical JSON."""
+    """SHA-256 of the previous entry's canonical JSON."""
     phase: Phase | None = None
-    """The phase that it led to, on the last entry of a write that sets one."""
+    """The new phase. Set on the last entry of a status update that changes the phase."""
     outcome: Outcome | None = None
-    """How the Incident ended with it."""
+    """The outcome, if this entry finished the Incident."""
 
 
 class Cascade(Model):
-    """The open Incident that this one is an effect of, and waits, or waited, for."""
+    """The root Incident that caused this one, and that this one waits or waited for."""
 
     incident: ShortText
-    """Namespace/name of the root's Incident."""
+    """Namespace/name of the root Incident."""
     since: Timestamp
     """When the wait began."""
     message: Text = ""
-    """Why: the chain from one target to the other."""
+    """The dependency chain between the two targets."""
 
 
 class Told(Model):
-    """What a destination of messages knows of the Incident, beside what ``delivered`` says."""
+    """Delivery state for one notification destination, in addition to ``delivered``."""
 
     at: Timestamp | None = None
-    """When it took a message last."""
+    """Time of the last delivered message."""
     thread: Annotated[str, Field(max_length=256)] = ""
-    """Where it goes on with the story, as it answered."""
+    """Thread ID returned by the destination, used for follow-up messages."""
     missed: int | None = None
-    """Serial number of the timeline's entry that it could not be told of; left out where it has everything."""
+    """Serial number of a timeline entry that could not be delivered, if any."""
     reported: Timestamp | None = None
-    """When it got the report, or refused it."""
+    """Time the destination accepted or rejected the report."""
     page: PageState | None = None
     severity: Severity | None = None
     """Severity of its last page."""
@@ -559,38 +555,36 @@ class Told(Model):
 
 
 class Recorded(Model):
-    """How much of the Incident a sink of audit events has."""
+    """Delivery progress for one audit sink."""
 
     number: Annotated[int, Field(ge=0)] = 0
-    """Number of the last event that it took."""
+    """Number of the last delivered event."""
     digest: ShortText = ""
-    """Digest of that event; the next one names it."""
+    """Digest of the last delivered event, which the next event references."""
     serial: Annotated[int, Field(ge=0)] = 0
-    """Serial number of the timeline's last entry that it has."""
+    """Serial number of the last delivered timeline entry."""
     state: ShortText = ""
-    """Digest of the whole Incident as it took it after the end; empty before."""
+    """Digest of the final Incident snapshot. Empty until the snapshot is delivered."""
     at: Timestamp | None = None
-    """When it took that."""
+    """Time the final snapshot was delivered."""
 
 
 class IncidentStatus(Model):
-    """What was said, decided and done. Written by the coordinator only, but for execution, which the executor alone
-    writes.
-    """
+    """Diagnosis, decisions and results. The executor writes execution; the coordinator writes all other fields."""
 
     observed_generation: Generation = 0
-    """metadata.generation that status is about."""
+    """The metadata.generation that this status reflects."""
     phase: Phase = Phase.PENDING
     outcome: Outcome | None = None
-    """How it ended; left out while it has not."""
+    """Final result. Omitted while the Incident is open."""
     message: Text = ""
-    """The latest news in one sentence."""
+    """One-sentence summary of the current state."""
     started_at: Timestamp | None = None
-    """When the coordinator took it up."""
+    """Time the coordinator started processing the Incident."""
     finished_at: Timestamp | None = None
-    """When it ended."""
+    """Time the Incident finished."""
     deadline: Timestamp | None = None
-    """When the current phase is given up."""
+    """Time at which the current phase times out."""
     conditions: Annotated[list[Condition], Field(max_length=16), Key("type")] = []
     """Diagnosed, Planned, ConsensusReached, Approved, Executed, Verified, Resolved; and Claimed."""
     target: ShortText = ""
@@ -607,27 +601,30 @@ class IncidentStatus(Model):
     """For the Alert column: name of the first alert."""
     cascade: Cascade | None = None
     assessment: Assessment | None = None
-    """What detection said."""
+    """The detection agent's assessment."""
     hypotheses: Annotated[list[Hypothesis], Field(max_length=8)] = []
-    """What diagnosis said, best first."""
+    """The diagnosis agent's hypotheses, most likely first."""
     gaps: Annotated[list[Text], Field(max_length=16)] = []
-    """What could not be read, and so is not known."""
+    """Evidence that could not be read."""
     forecast: Forecast | None = None
-    """What prediction said."""
+    """The prediction agent's forecast."""
     story: LongText = ""
-    """What communication said: the account for people."""
+    """The communication agent's human-readable summary."""
     mode: ShortText = ""
     """Mode of the policy in force: Observe, Approve or Auto."""
     policy: ShortText = ""
     """Name of the RemediationPolicy in force; empty when none matches, which means Observe."""
     planning_serial: Annotated[int, Field(ge=0)] = 0
-    """Raised each time that new plans are asked for."""
+    """Incremented each time new plans are requested."""
     doubts: Annotated[list[ShortText], Field(max_length=32)] = []
-    """``Cause/runbook`` for each that failed more often than it helped: against that cause others come first."""
+    """``Cause/runbook`` pairs that failed more often than they helped.
+
+    Other Runbooks are tried first for that cause.
+    """
     doubted: Annotated[list[ShortText], Field(max_length=32)] = []
-    """The Runbooks of ``doubts`` that are doubted against a cause of this Incident."""
+    """The Runbooks in ``doubts`` that apply to a cause of this Incident."""
     plan: Plan | None = None
-    """The plan that is voted on, awaits approval, or was carried out."""
+    """The current plan: under vote, awaiting approval or executed."""
     rejected_plans: Annotated[list[RejectedPlan], Field(max_length=MAX_REJECTED_PLANS)] | None = None
     """Runbooks that matched the cause but were rejected in the latest planning round."""
     claimed_by: ShortText | None = None
@@ -637,20 +634,20 @@ class IncidentStatus(Model):
     execution: Execution = Execution()
     verification: Verification | None = None
     timeline: Annotated[list[TimelineEntry], Field(max_length=64)] = []
-    """The story, in order."""
+    """Events in chronological order."""
     impact: Impact | None = None
     explanation: Explanation | None = None
     problem: Problem | None = None
     delivered: Annotated[dict[str, int], Field(max_length=16)] = {}
-    """By destination of messages, up to which serial number of the timeline it has what it was to get."""
+    """Per notification destination, the timeline serial number up to which delivery is complete."""
     told: Annotated[dict[str, Told], Field(max_length=16)] = {}
-    """By destination of messages, when it took one last, and where it goes on with the story."""
+    """Per notification destination, the last delivery time, thread and page state."""
     recorded: Annotated[dict[str, Recorded], Field(max_length=4)] = {}
-    """By sink of audit events, how much it has."""
+    """Delivery progress per audit sink."""
 
 
 class Incident(Model):
-    """What happened, what was said and decided about it, what was done, and whether it helped."""
+    """A problem in the cluster, with its alerts, diagnosis, remediation and verification."""
 
     api_version: Literal["incidentcommander.io/v1alpha1"] = API_VERSION
     kind: Literal["Incident"] = "Incident"
@@ -660,23 +657,23 @@ class Incident(Model):
 
     @property
     def key(self) -> str:
-        """``namespace/name``."""
+        """The Incident's ``namespace/name``."""
         return f"{self.metadata.namespace}/{self.metadata.name}"
 
     @property
     def signed_uid(self) -> str:
-        """The UID that votes and certificate name: a restored Incident has another one now."""
+        """The UID in the votes and certificate. For a restored Incident, this is the original UID."""
         return self.metadata.labels.get(LABEL_RESTORED, self.metadata.uid)
 
     def outdates(self, generation: int, issued_at: datetime | None = None) -> bool:
         """Return True if a statement predates the current diagnosis, which restarted or waited for a root Incident."""
-        begun = find_condition(self.status.conditions, ConditionType.RESOLVED)
-        if self.status.phase is not Phase.DIAGNOSING or begun is None:
+        condition = find_condition(self.status.conditions, ConditionType.RESOLVED)
+        if self.status.phase is not Phase.DIAGNOSING or condition is None:
             return False
         if self.status.cascade is not None and issued_at is not None and issued_at <= self.status.cascade.since:
             return True
-        return generation < (begun.observed_generation or 0)
+        return generation < (condition.observed_generation or 0)
 
     def undo_asked(self, attempt: Attempt) -> bool:
-        """Whether a person asks to take that attempt back. Admission lets nobody else write ``spec.undo``."""
+        """Return True if a user requested an undo of the attempt. Admission lets only users write ``spec.undo``."""
         return self.spec.undo is not None and self.spec.undo.plan_digest == attempt.plan_digest

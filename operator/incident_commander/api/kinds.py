@@ -34,11 +34,11 @@ class Kind:
         return f"{self.plural}.{self.group}" if self.group else self.plural
 
     def body(self, /, **parts: Any) -> dict[str, Any]:
-        """An object of this kind with these parts."""
+        """Build an object of this kind with the given top-level fields."""
         return {"apiVersion": self.api_version, "kind": self.kind, **parts}
 
     def path(self, namespace: str | None = None, name: str | None = None, subresource: str | None = None) -> str:
-        """URL path. Without a namespace, a namespaced kind is addressed across all namespaces."""
+        """Return the URL path. Without a namespace, a namespaced kind is addressed across all namespaces."""
         parts = ["/api" if not self.group else f"/apis/{self.group}", self.version]
         if self.namespaced and namespace is not None:
             parts += ["namespaces", namespace]
@@ -120,7 +120,7 @@ ALL: tuple[Kind, ...] = tuple(value for value in list(globals().values()) if isi
 
 @lru_cache(1024)
 def kind_of(api_version: str, kind: str) -> Kind | None:
-    """The known kind for ``apiVersion`` and ``kind``, or None. The version is not compared, only the group."""
+    """Return the known kind with this API group and name, or None. The version is ignored."""
     group = api_version.split("/", 1)[0] if "/" in api_version else ""
     return next((k for k in ALL if k.kind == kind and k.group == group), None)
 
@@ -137,26 +137,26 @@ _BUILT_IN = frozenset(
         )
     }
 )
-"""Groups of ``k8s.io/api``, of the API server's own parts, and of metrics. CRDs have others, also below ``k8s.io``."""
+"""Built-in API groups. Listed explicitly because some CRD groups also end in ``k8s.io``."""
 _RESOURCE = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 
 
 @lru_cache(1024)
 def custom_kind(api_version: str, kind: str, plural: str = "", *, namespaced: bool = True) -> Kind | None:
-    """A kind that somebody else brought; None for those listed here, for Kubernetes' own, and for what is none.
+    """Return the Kind of a third-party custom resource, or None for known, built-in or invalid kinds.
 
-    ``plural`` empty: the one that Kubernetes' own tools guess (apimachinery, ``meta.UnsafeGuessKindToResource``).
+    An empty ``plural`` is guessed as in apimachinery's ``meta.UnsafeGuessKindToResource``.
     """
     group, _, version = api_version.partition("/")
     if not version or group in _BUILT_IN or group == GROUP or kind_of(api_version, kind) is not None:
         return None
-    one = kind.lower()
-    plural = plural or (f"{one}es" if one.endswith("s") else f"{one[:-1]}ies" if one.endswith("y") else f"{one}s")
+    name = kind.lower()
+    plural = plural or (f"{name}es" if name.endswith("s") else f"{name[:-1]}ies" if name.endswith("y") else f"{name}s")
     if not all(_RESOURCE.fullmatch(part) for part in (plural, version, *group.split("."))):
         return None
     return Kind(group, version, plural, kind, namespaced)
 
 
 def kind_named(kind: str) -> Kind | None:
-    """The known kind with that ``kind`` name, or None (names are unique among the kinds listed here)."""
+    """Return the known kind with this name, or None. Names are unique among known kinds."""
     return next((k for k in ALL if k.kind == kind), None)

@@ -1,6 +1,6 @@
-"""Markers: what a CRD says about a model beyond what pydantic checks. ``make generate`` reads them.
+"""Markers for CRD constraints that pydantic does not check, read by ``make generate``.
 
-Only the API server enforces them: what an older or a newer version stored stays readable.
+Only the API server enforces them, so objects stored by other versions stay readable.
 """
 
 from __future__ import annotations
@@ -13,16 +13,13 @@ _Class = TypeVar("_Class", bound=type)
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """A CEL expression that must be true, and the API server's answer when it is not.
-
-    It decorates a class, or stands in a field's ``Annotated``.
-    """
+    """A CEL validation rule and its error message. Use it as a class decorator or in a field's ``Annotated``."""
 
     expression: str
     message: str
 
     def __call__(self, model: _Class) -> _Class:
-        """The decorator."""
+        """Attach the rule to the model class."""
         marked: Any = model
         marked.rules = (self, *marked.rules)
         return model
@@ -30,11 +27,11 @@ class Rule:
 
 @dataclass(frozen=True, slots=True)
 class Key:
-    """No two entries of the list have the same value in this field."""
+    """The field that uniquely identifies each entry of a list."""
 
     field: str
 
 
 @dataclass(frozen=True, slots=True)
 class Whole:
-    """The object, or each entry of the list, is written and owned as a whole."""
+    """Marks an object, or each list entry, as atomic for server-side apply."""

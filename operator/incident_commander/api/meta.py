@@ -1,4 +1,4 @@
-"""What all resources share: the model base, time stamps, metadata, conditions, references."""
+"""Types shared by all resources: the base model, timestamps, metadata, conditions and references."""
 
 from __future__ import annotations
 
@@ -13,39 +13,42 @@ from incident_commander.api.markers import Rule
 
 
 def format_time(value: datetime) -> str:
-    """RFC 3339 in UTC with milliseconds; stable under parse and format."""
+    """Format a time as RFC 3339 in UTC with milliseconds. The result round-trips."""
     return value.astimezone(UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def _aware(value: Any) -> Any:
+def _normalize_time(value: Any) -> Any:
     if isinstance(value, datetime):
         if value.tzinfo is None:
-            raise ValueError("a time without a zone; write RFC 3339, e.g. 2026-01-31T12:00:00Z")
+            raise ValueError("the time has no time zone; write RFC 3339, e.g. 2026-01-31T12:00:00Z")
         return value.astimezone(UTC).replace(microsecond=value.microsecond // 1000 * 1000)
     return value
 
 
 @lru_cache(maxsize=4096)
-def _of_text(value: str) -> Any:
-    """Remembered: an object is read many times with the same few times in it."""
+def _parse_rfc3339(value: str) -> Any:
+    """Parse an RFC 3339 time. Cached, because each read of an object repeats the same timestamps."""
     try:
-        return _aware(datetime.fromisoformat(value.replace("Z", "+00:00")))
+        return _normalize_time(datetime.fromisoformat(value.replace("Z", "+00:00")))
     except ValueError:
         raise ValueError(f"{value!r} is not an RFC 3339 time, e.g. 2026-01-31T12:00:00Z") from None
 
 
-def _parse(value: Any) -> Any:
-    return _of_text(value) if isinstance(value, str) else _aware(value)
+def _parse_timestamp(value: Any) -> Any:
+    return _parse_rfc3339(value) if isinstance(value, str) else _normalize_time(value)
 
 
 Timestamp = Annotated[
-    datetime, BeforeValidator(_parse), PlainSerializer(format_time, return_type=str), Field(json_schema_extra={})
+    datetime,
+    BeforeValidator(_parse_timestamp),
+    PlainSerializer(format_time, return_type=str),
+    Field(json_schema_extra={}),
 ]
 """UTC time with millisecond precision, written as RFC 3339."""
 
 ShortText = Annotated[str, Field(max_length=256)]
 Text = Annotated[str, Field(max_length=1024)]
-Message = Annotated[Text, Field(description="For people.")]
+Message = Annotated[Text, Field(description="Human-readable details.")]
 LongText = Annotated[str, Field(max_length=8192)]
 Percent = Annotated[int, Field(ge=0, le=100)]
 Generation = Annotated[int, Field(json_schema_extra={"format": "int64"})]
@@ -53,20 +56,19 @@ Generation = Annotated[int, Field(json_schema_extra={"format": "int64"})]
 
 
 class Model(BaseModel):
-    """Frozen, camelCase outside, unknown fields ignored (the API server prunes them anyway).
+    """Base for immutable models that serialise to camelCase and ignore unknown fields.
 
-    The docstring of a field, or else that of its type, is its description in the CRD: the first paragraph is for users,
-    any others are for readers of the code.
+    The first paragraph of a field's docstring, or else of its type's, becomes the field's description in the CRD.
     """
 
     model_config = ConfigDict(
         alias_generator=to_camel, populate_by_name=True, frozen=True, extra="ignore", use_enum_values=False
     )
     rules: ClassVar[tuple[Rule, ...]] = ()
-    """What the API server checks beside types and bounds."""
+    """CEL rules that the API server enforces."""
 
     def to_json(self) -> dict[str, Any]:
-        """The JSON shape that the API server stores: camelCase, without unset optional fields."""
+        """Return the object as the API server stores it: camelCase, without unset optional fields."""
         return self.model_dump(mode="json", by_alias=True, exclude_none=True)
 
 
@@ -88,39 +90,39 @@ class Condition(Model):
     """A Kubernetes condition (API conventions, "Typical status properties")."""
 
     type: ShortText
-    """What it is about, for example Resolved."""
+    """Condition type, for example Resolved."""
     status: Annotated[str, Field(pattern="^(True|False|Unknown)$")]
     """True, False or Unknown."""
     reason: ShortText
-    """CamelCase reason; the Event of the same transition has the same one."""
+    """CamelCase reason, also used in the transition's Event."""
     message: Message = ""
     observed_generation: Generation = 0
-    """metadata.generation that the condition is about."""
+    """The metadata.generation that this condition reflects."""
     last_transition_time: Timestamp
     """When status last changed."""
 
 
 class TargetRef(Model):
-    """An object of the cluster. ``uid`` and ``generation`` pin one incarnation of it."""
+    """A reference to a Kubernetes object, optionally pinned by ``uid`` and ``generation``."""
 
     api_version: ShortText
-    """For example apps/v1."""
+    """API version of the object, for example apps/v1."""
     kind: ShortText
-    """For example Deployment."""
+    """Kind of the object, for example Deployment."""
     namespace: ShortText | None = None
-    """Namespace of the object; left out for a cluster-level object such as a Node."""
+    """Namespace of the object. Omitted for cluster-scoped objects such as Nodes."""
     name: ShortText
     """Name of the object."""
     uid: ShortText | None = None
-    """Pins one incarnation: an object of the same name with another UID is another object."""
+    """UID of the object, which distinguishes it from a recreated object of the same name."""
     generation: Generation | None = None
     """metadata.generation at the time of writing."""
 
     def __str__(self) -> str:
-        """``Kind/namespace/name`` or ``Kind/name``: how objects are written in citations and messages."""
+        """Return ``Kind/namespace/name`` or ``Kind/name``, as used in citations and messages."""
         return "/".join(part for part in (self.kind, self.namespace, self.name) if part)
 
     @property
     def short(self) -> str:
-        """``Kind/name``, for where the namespace is told beside it."""
+        """The reference as ``Kind/name``, without the namespace."""
         return f"{self.kind}/{self.name}"

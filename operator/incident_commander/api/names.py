@@ -1,4 +1,4 @@
-"""Names that other programs see: API group, annotation and label keys, field managers."""
+"""Externally visible names: API group, annotation and label keys, field managers."""
 
 from __future__ import annotations
 
@@ -16,28 +16,28 @@ LABEL_MANAGED = f"{GROUP}/managed"
 LABEL_TARGET_HASH = f"{GROUP}/target"
 """On an Incident: short hash of its target, so that open Incidents of one target are found by a selector."""
 LABEL_KEEP = f"{GROUP}/keep"
-"""``"true"`` on an Incident that a person wants to keep: neither its age nor the number of others deletes it."""
+"""``"true"`` exempts an Incident from retention limits."""
 LABEL_ARCHIVED = f"{GROUP}/archived"
-"""On an Incident that is long over for everybody (the coordinator puts it there): who starts does not read it."""
+"""Set by the coordinator on long-finished Incidents, which components then skip at startup."""
 NOT_ARCHIVED = f"!{LABEL_ARCHIVED}"
-"""Label selector of all others."""
+"""Label selector for Incidents that are not archived."""
 LABEL_RESTORED = f"{GROUP}/restored"
-"""On an Incident that `audit restore` made again: the UID that it had. It is history, and nobody acts on it."""
+"""Original UID of an Incident recreated by `audit restore`. Restored Incidents are never acted on."""
 LABEL_STORM = f"{GROUP}/storm"
-"""``"true"`` on the one Incident that stands for an alert storm of its namespace."""
+"""``"true"`` on the one Incident that represents an alert storm of its namespace."""
 ANNOTATION_KEY_ID = f"{GROUP}/key-id"
-"""On an agent's Lease: id of the key that its process signs with. Told for people; nothing counts because of it."""
+"""On an agent's Lease: ID of the signing key in use. Informational only."""
 ANNOTATION_RESTARTED_AT = f"{GROUP}/restartedAt"
 """Put on a pod template by RestartRollout."""
 
 ANNOTATION_ALLOWED_SINCE = f"{GROUP}/allowed-since"
-"""On an object, by people: what they took back before that time (RFC 3339) does not hold us off any more."""
+"""Set by users on an object: undos before this time (RFC 3339) no longer block remediation."""
 ANNOTATION_MADE_BY = f"{GROUP}/made-by"
-"""On an object that the executor made: which step of which plan it is, so that it is never made twice."""
+"""On an object that the executor created: the plan and step, so that creation is idempotent."""
 LABEL_ISOLATED = f"{GROUP}/isolated"
-"""``"true"`` on a pod that IsolatePod took out of its Services and left for people to look at."""
+"""``"true"`` on a pod that IsolatePod removed from its Services and kept for debugging."""
 ANNOTATION_RERUN = f"{GROUP}/rerun"
-"""``"allowed"`` on a CronJob: its owners say that running it once more does no harm."""
+"""``"allowed"`` marks a CronJob as safe to rerun."""
 
 FIELD_MANAGER_COORDINATOR = "incident-commander-coordinator"
 FIELD_MANAGER_EXECUTOR = "incident-commander-executor"
@@ -47,22 +47,22 @@ FIELD_MANAGER_GATEWAY = "incident-commander-gateway"
 EVENT_COMPONENT = "incident-commander"
 
 ROLES: tuple[str, ...] = ("detection", "diagnosis", "prediction", "resolution", "communication", "verification")
-"""The six agents, in the order in which they speak."""
+"""The six agents, in the order in which they publish statements."""
 
 STATEMENT_PAYLOAD_TYPE = "application/vnd.incidentcommander.statement.v1alpha1+json"
 """DSSE payloadType of every signed statement and vote."""
 
 
 def statement_annotation(agent: str) -> str:
-    """Annotation key under which ``agent`` writes its signed statement."""
+    """Return the annotation key for the agent's signed statement."""
     return f"{GROUP}/{agent}-statement"
 
 
 def vote_annotation(agent: str) -> str:
-    """Annotation key under which ``agent`` writes its signed vote."""
+    """Return the annotation key for the agent's signed vote."""
     return f"{GROUP}/{agent}-vote"
 
 
 def agent_field_manager(agent: str) -> str:
-    """Field manager with which ``agent`` writes its annotations."""
+    """Return the field manager for the agent's annotations."""
     return f"incident-commander-agent-{agent}"

@@ -1,7 +1,7 @@
-"""NotificationPolicy: who is told of which Incidents, when, and how loud.
+"""The NotificationPolicy resource: routing, timing and escalation of notifications.
 
-It is a resource of its own, not a part of RemediationPolicy: of several of those the strictest rules, while here each
-has people who want to know, and often others write them.
+It is separate from RemediationPolicy because all matching policies apply, not only the strictest, and because different
+teams often own them.
 """
 
 from __future__ import annotations
@@ -22,20 +22,20 @@ from incident_commander.api.statement import Severity
 DurationText = Annotated[
     str, Field(min_length=2, max_length=16, pattern=r"^([0-9]{1,4}h)?([0-9]{1,4}m)?([0-9]{1,4}s)?$")
 ]
-"""Such as 5m or 1h30m."""
+"""A duration such as 5m or 1h30m."""
 TimeOfDay = Annotated[str, Field(max_length=5, pattern=r"^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$")]
-"""Such as 22:00."""
+"""A time of day such as 22:00."""
 DestinationName = Annotated[str, Field(min_length=1, max_length=63)]
 
 
 def duration_of(text: str) -> timedelta:
-    """What a ``DurationText`` says."""
+    """Parse a ``DurationText``."""
     parts = {unit: int(number) for number, unit in re.findall(r"([0-9]+)([hms])", text)}
     return timedelta(hours=parts.get("h", 0), minutes=parts.get("m", 0), seconds=parts.get("s", 0))
 
 
 class NotificationEvent(enum.StrEnum):
-    """What people can be told of."""
+    """An event that can trigger a notification."""
 
     OPENED = "Opened"
     ACTING = "Acting"
@@ -48,46 +48,46 @@ class NotificationEvent(enum.StrEnum):
 
 
 FOR_PEOPLE = (NotificationEvent.APPROVAL_REQUIRED, NotificationEvent.ESCALATED, NotificationEvent.RECOMMENDED)
-"""Those that leave something to do."""
+"""Events that require manual action."""
 
 
 class NotificationMatch(Model):
-    """Which Incidents the policy is about. Empty matches everything."""
+    """Selects the Incidents that the policy applies to. Empty matches all."""
 
     namespaces: Annotated[list[ShortText], Field(max_length=64)] = []
-    """Shell globs over the Incident's namespace. Those about nodes are in the operator's own."""
+    """Shell globs for the Incident's namespace. Incidents about nodes are in the operator's namespace."""
     labels: Annotated[dict[str, ShortText], Field(max_length=16)] = {}
-    """Every pair must be among the labels of one of its alerts."""
+    """Labels that must all be present on one of the Incident's alerts."""
     severities: Annotated[list[Severity], Field(max_length=3)] = []
     """Severities of the Incident."""
     kinds: Annotated[list[ShortText], Field(max_length=16)] = []
     """Kinds of the target."""
     outcomes: Annotated[list[Outcome], Field(max_length=16)] = []
-    """How it ended. What is told before an end is told all the same."""
+    """Outcomes of the Incident. Does not filter notifications sent while the Incident is open."""
 
 
 @Rule(
     "!has(self.remindEvery) || duration(self.remindEvery) >= duration('1m')",
-    "remindEvery must be at least 1m, or nobody reads it any more",
+    "remindEvery must be at least 1m",
 )
 class Notify(Model):
-    """A destination, and what it is told."""
+    """A destination and the events that it receives."""
 
     destination: DestinationName
-    """Name of a destination in the chart's notifications.destinations; that of notifications.urlSecret is webhook."""
+    """A name from the chart's notifications.destinations, or webhook for notifications.urlSecret."""
     events: Annotated[list[NotificationEvent], Field(max_length=8)] = list(FOR_PEOPLE)
-    """What it is told of. Opened: an Incident began. Acting: something is about to be changed. ApprovalRequired: a
-    plan waits for a person. Escalated: the Incident is for people. Recommended: nobody carried the plan out. Undone:
-    what was done was taken back. Claimed: a person took it over. Ended: it is over.
+    """Events to send. Opened: an Incident was created.
+
+    Acting: a change is about to be made. ApprovalRequired: a plan awaits approval. Escalated: manual action is
+    required. Recommended: a plan was proposed but not executed. Undone: a change was reverted. Claimed: a user claimed
+    the Incident. Ended: the Incident finished.
     """
     follow_up: bool = True
     """Acknowledge and resolve its pages, and report the end of every Incident that it was notified of."""
     report: bool = True
-    """Attach the report about an Incident once it is over, where that destination takes files: Slack by an app, and
-    e-mail.
-    """
+    """Attach the report when an Incident finishes, if the destination supports files (Slack apps and email)."""
     remind_every: DurationText | None = None
-    """Tell it again that often, for a day at most, while nobody answers an approval or an escalation."""
+    """Reminder interval for unanswered approval requests and escalations. Reminders stop after a day."""
 
 
 class Day(enum.StrEnum):
@@ -104,49 +104,52 @@ class Day(enum.StrEnum):
 
 @Rule("self.from != self.to", "from and to are the same; for a whole day write 00:00 and 24:00")
 class QuietHours(Model):
-    """A time at which messages wait until it is over."""
+    """A period during which notifications are deferred."""
 
     timezone: ShortText = "UTC"
     """IANA name of the time zone, such as Europe/Vienna."""
     days: Annotated[list[Day], Field(max_length=7)] = []
-    """Days on which it begins; empty: every day."""
+    """Days on which the period starts. Empty means every day."""
     from_: Annotated[TimeOfDay, Field(alias="from")]
-    """When it begins."""
+    """Start time, as HH:MM."""
     to: TimeOfDay
-    """When it ends; on the next day where that is not later than its beginning."""
+    """End time, as HH:MM. Falls on the next day unless it is later than the start time."""
     severities: Annotated[list[Severity], Field(max_length=3)] = [Severity.CRITICAL]
-    """Incidents of these severities are told of all the same."""
+    """Severities that are still notified during quiet hours."""
 
 
 class Unless(enum.StrEnum):
-    """What keeps a step from being taken."""
+    """The condition that skips an escalation step."""
 
     ANSWERED = "Answered"
     ENDED = "Ended"
 
 
 class EscalationStep(Model):
-    """Who is told next."""
+    """A step in the escalation chain."""
 
     after: DurationText
-    """How long after people were first told that they are wanted."""
+    """Delay after the first notification that requested manual action."""
     unless: Unless = Unless.ANSWERED
-    """Answered: not when somebody has decided about the plan, or claimed the Incident. Ended: not when it is over."""
+    """Answered skips the step once a user has decided on the plan or claimed the Incident.
+
+    Ended skips it once the Incident is over.
+    """
     destinations: Annotated[list[DestinationName], Field(min_length=1, max_length=16)]
-    """Who is told."""
+    """Destinations to notify."""
 
 
 @Rule(
     "!has(self.within) || (duration(self.within) >= duration('10s') && duration(self.within) <= duration('1h'))",
-    "within must be from 10s to 1h: nothing waits longer than that",
+    "within must be from 10s to 1h",
 )
 class Digest(Model):
-    """More messages than that within a time become one."""
+    """Combines bursts of notifications into a single message."""
 
     more_than: Annotated[int, Field(ge=1, le=1000)] = 10
-    """So many are sent one by one."""
+    """Number of messages sent individually before the rest are combined."""
     within: DurationText = "1m"
-    """The time in which they are counted. No message waits longer than that for the others."""
+    """Window in which messages are counted, and the longest that a message is delayed."""
 
 
 @Rule(
@@ -154,31 +157,32 @@ class Digest(Model):
     "spec.notify is empty: name at least one destination, for example [{destination: on-call}]",
 )
 class NotificationPolicySpec(Model):
-    """Who is told of which Incidents, when, and how loud. All policies that match count. Where none does, every
-    destination is told of what is for people.
+    """Routing, timing and escalation of notifications.
+
+    All matching policies apply. If none matches, every destination receives the events that require manual action.
     """
 
     match: NotificationMatch = NotificationMatch()
     notify: Annotated[list[Notify], Field(max_length=16), Key("destination")] = []
-    """Who is told as soon as it happens."""
+    """Destinations to notify immediately."""
     quiet_hours: Annotated[list[QuietHours], Field(max_length=8)] = []
-    """Times at which messages wait."""
+    """Periods during which notifications are deferred."""
     escalation: Annotated[list[EscalationStep], Field(max_length=8)] = []
-    """Who is told while nobody answers an approval or an escalation."""
+    """Further destinations to notify while an approval request or escalation is unanswered."""
     digest: Digest | None = None
 
 
 class NotificationPolicyStatus(Model):
-    """Whether the policy is understood, and its messages arrive."""
+    """Validity and delivery status of the policy."""
 
     observed_generation: Generation = 0
-    """metadata.generation that status is about."""
+    """The metadata.generation that this status reflects."""
     conditions: Annotated[list[Condition], Field(max_length=8), Key("type")] = []
     """Accepted and Delivering."""
 
 
 class NotificationPolicy(Model):
-    """Who is told of which Incidents, when, and how loud."""
+    """Routes notifications about Incidents to destinations, with quiet hours, digests and escalation."""
 
     api_version: Literal["incidentcommander.io/v1alpha1"] = API_VERSION
     kind: Literal["NotificationPolicy"] = "NotificationPolicy"
@@ -188,6 +192,6 @@ class NotificationPolicy(Model):
 
 
 def named(policy: NotificationPolicy) -> list[str]:
-    """Its destinations, those first that are told first."""
-    found = [notify.destination for notify in policy.spec.notify]
-    return list(dict.fromkeys(found + [name for step in policy.spec.escalation for name in step.destinations]))
+    """Return the policy's destination names in the order in which they are notified."""
+    immediate = [notify.destination for notify in policy.spec.notify]
+    return list(dict.fromkeys(immediate + [name for step in policy.spec.escalation for name in step.destinations]))

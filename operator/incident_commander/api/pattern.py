@@ -1,4 +1,4 @@
-"""What an Incident was like, as it is remembered when the Incident is gone."""
+"""A compact summary of an Incident, retained after the Incident is deleted."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pydantic import Field, ValidationError
 from incident_commander.api.meta import Model, Percent, ShortText, Text, Timestamp
 
 MOST_NAMES = 5
-"""Alerts of a pattern, and objects around it."""
+"""Maximum number of alerts, and of related objects, in a pattern."""
 MOST_TRIALS = 3
 MOST_LINKS = 3
 UNDATED = datetime(1970, 1, 1, tzinfo=UTC)
@@ -18,72 +18,72 @@ UNDATED = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 OTHER_CLUSTERS = "other clusters"
-"""Source of what was exported there."""
+"""The ``source`` of records exported from another cluster."""
 
 
 class Trial(Model):
-    """Something that was done about an Incident."""
+    """A remediation that was attempted for an Incident."""
 
     action: ShortText
-    """Entry of the catalogue of actions."""
+    """Name of the action."""
     change: ShortText = ""
-    """What it wrote, in words."""
+    """Description of the change."""
     helped: bool | None = None
-    """None: nobody can tell, or a person took it back."""
+    """None if the result is unknown or a user undid the change."""
     taken_back: bool = False
-    """A person had it taken back, whatever it had done."""
+    """True if a user requested an undo, regardless of the result."""
     runbook: ShortText = ""
-    """That it came out of; empty where people did it."""
+    """Name of the Runbook. Empty for a manual fix."""
 
 
 class Pattern(Model):
-    """What an Incident was like. Fields are only added: those of a year ago are read, too."""
+    """A searchable summary of an Incident. Only add fields, because year-old records must stay readable."""
 
     uid: ShortText
     namespace: ShortText
     name: ShortText
     began: Timestamp
-    """Its first alert."""
+    """Time of the first alert."""
     alerts: Annotated[list[ShortText], Field(max_length=MOST_NAMES)] = []
     target: ShortText = ""
     """``Kind/name``."""
     around: Annotated[list[ShortText], Field(max_length=MOST_NAMES)] = []
-    """Other objects that the diagnosis rests on."""
+    """Other objects cited in the diagnosis."""
     cause: ShortText = ""
     confidence: Percent = 0
-    """Of the cause."""
+    """Confidence in the cause."""
     says: ShortText = ""
-    """The cause in a sentence, or what the program itself said."""
+    """One-sentence summary of the cause, or the application's error message."""
     tried: Annotated[list[Trial], Field(max_length=MOST_TRIALS)] = []
     outcome: ShortText = ""
-    """Empty: it is not over."""
+    """Empty while the Incident is open."""
     reason: ShortText = ""
-    """What people gave as the reason of their decision."""
+    """The reason that a user gave for their decision."""
     story: Text = ""
-    """What people wrote about it: a post-mortem, in short."""
+    """Summary of the post-mortem."""
     links: Annotated[list[ShortText], Field(max_length=MOST_LINKS)] = []
-    """Where more is to be read."""
+    """Links to further details."""
     source: ShortText = ""
-    """What it was imported from; empty: an Incident of this cluster."""
+    """Origin of an imported record. Empty for this cluster's Incidents."""
 
     @property
     def title(self) -> str:
-        """What people call it. Empty of an Incident: it ``says`` what a program or the diagnosis did."""
+        """The title of an imported document. Empty for Incidents, where ``says`` holds the diagnosis."""
         return self.says if self.source not in ("", OTHER_CLUSTERS) else ""
 
     @property
     def text(self) -> str:
-        """By which words it is found among many."""
-        said = (*self.alerts, self.target, self.cause, self.says, self.story, *self.around)
-        return "\n".join(filter(None, said))
+        """The text indexed for keyword search."""
+        parts = (*self.alerts, self.target, self.cause, self.says, self.story, *self.around)
+        return "\n".join(filter(None, parts))
 
     def stored(self) -> str:
-        """As JSON text, without what records have beside it."""
+        """Serialise the Pattern fields as JSON, excluding those of subclasses."""
         return self.model_dump_json(by_alias=True, exclude_defaults=True, include={*Pattern.model_fields})
 
 
 def pattern_in(text: str) -> Pattern | None:
-    """What was stored so; None: it is of somebody else, or of a later version that this one does not understand."""
+    """Parse a stored pattern. Return None for unrelated data or an incompatible newer format."""
     try:
         return Pattern.model_validate_json(text)
     except ValidationError:

@@ -1,6 +1,6 @@
 """A plan: typed steps with the exact writes, their pre-image, and how to undo and to measure them.
 
-The same shape stands in a signed proposal, in ``status.plan`` and under the certificate. Values of any
+The same shape is used in a signed proposal, in ``status.plan`` and under the certificate. Values of any
 JSON type are carried as canonical JSON text, so that a structural schema needs no untyped fields and
 no float is ever stored.
 """
@@ -18,11 +18,11 @@ from incident_commander.api.markers import Key, Rule
 from incident_commander.api.meta import LongText, Message, Model, ShortText, TargetRef, Text, Timestamp
 
 MAX_STEPS = 28
-"""Steps of a plan: four of a runbook, and a pod each of a node that is drained."""
+"""Maximum steps in a plan: four from the Runbook, plus one per pod of a drained node."""
 
 
 class ActionName(enum.StrEnum):
-    """The catalogue. An action that is not listed here cannot be carried out."""
+    """The action catalogue. No other action can be executed."""
 
     RESTART_ROLLOUT = "RestartRollout"
     ROLLBACK_ROLLOUT = "RollbackRollout"
@@ -48,24 +48,24 @@ class ActionName(enum.StrEnum):
 
 
 class Verb(enum.StrEnum):
-    """What the executor asks of the API server.
+    """The type of API request that the executor makes.
 
-    The operations of Create and Delete are about the whole object, which RFC 6901 points to by the empty path:
-    ``add ""`` makes the object in ``value``, ``remove ""`` deletes the target.
+    Create and Delete address the whole object with the empty JSON Pointer (RFC 6901): ``add ""`` creates the object in
+    ``value``, and ``remove ""`` deletes the target.
     """
 
     PATCH = "Patch"
     CREATE = "Create"
-    """Makes another object, on behalf of the target."""
+    """Creates another object on behalf of the target."""
     DELETE = "Delete"
     EVICT = "Evict"
-    """Deletes a pod through the Eviction API: the API server itself asks the PodDisruptionBudgets."""
+    """Deletes a pod through the Eviction API, which enforces PodDisruptionBudgets."""
     NONE = "None"
-    """Nothing is written: people are asked instead."""
+    """Writes nothing and escalates instead."""
 
 
 class Risk(enum.StrEnum):
-    """How much can go wrong: Low is undoable and local, High interrupts service or cannot be undone."""
+    """Risk level: Low is undoable and local, High interrupts service or cannot be undone."""
 
     LOW = "Low"
     MEDIUM = "Medium"
@@ -101,35 +101,35 @@ class FieldValue(Model):
 
 
 class Undo(Model):
-    """How it is taken back."""
+    """How to undo the step."""
 
     possible: bool
-    """Whether the step can be taken back."""
+    """Whether the step can be undone."""
     reason: Text = ""
-    """Why not, when it cannot."""
+    """Why the step cannot be undone."""
     operations: Annotated[list[Operation], Field(max_length=32)] = []
     """JSON Patch that restores the pre-image."""
 
 
 class Step(Model):
-    """One write to one object, fully spelled out."""
+    """A fully specified write to one object."""
 
     name: ShortText
     """Name of the runbook's step."""
     action: ActionName
-    """Entry of the catalogue."""
+    """Name of the action."""
     target: TargetRef
     """The one object that is written to."""
     parameters: Annotated[dict[str, ShortText], Field(max_length=16)] = {}
-    """What the action was asked to do."""
+    """Parameters of the action."""
     verb: Verb
-    """What the executor asks of the API server; None writes nothing and asks people instead."""
+    """Type of API request. None writes nothing and escalates instead."""
     subresource: ShortText | None = None
-    """For example resize."""
+    """Subresource to write, for example resize."""
     operations: Annotated[list[Operation], Field(max_length=32)] = []
-    """JSON Patch to carry out."""
+    """The JSON Patch to apply."""
     pre_image: Annotated[list[FieldValue], Field(max_length=32)] = []
-    """Values of the fields to be changed, before."""
+    """Values of the affected fields before the write."""
     undo: Undo
     risk: Risk
     """Low is undoable and local, High interrupts service or cannot be undone."""
@@ -137,7 +137,7 @@ class Step(Model):
 
 
 class PromQLCheck(Model):
-    """A query that must hold. No sample is Inconclusive."""
+    """A PromQL check that must pass. An empty result is Inconclusive."""
 
     name: ShortText
     """Name of the check, unique in its list."""
@@ -158,35 +158,35 @@ class PromQLCheck(Model):
     "pollSeconds must not be greater than windowSeconds, or nothing would be measured",
 )
 class VerificationPlan(Model):
-    """How success is measured."""
+    """How the fix is verified."""
 
     window_seconds: Annotated[int, Field(ge=5, le=7200)] = 300
-    """For how long success is measured, in seconds."""
+    """Length of the verification window in seconds."""
     settle_seconds: Annotated[int, Field(ge=0, le=3600)] = 30
-    """Not judged during this time after the write, unless it fails for good; in seconds."""
+    """Grace period after the write, in seconds. Only a permanent failure ends verification during this time."""
     poll_seconds: Annotated[int, Field(ge=1, le=600)] = 15
-    """How often it is measured, in seconds."""
+    """Interval between checks in seconds."""
     workload_healthy: bool = True
     """The workload must be healthy."""
     alert_resolved: bool = True
     """The alert must have stopped firing."""
     promql: Annotated[list[PromQLCheck], Field(max_length=8), Key("name")] = []
-    """Queries that must hold as well. No sample is Inconclusive, never Pass."""
+    """Additional PromQL checks that must pass. An empty result is Inconclusive, never Pass."""
 
 
 class Plan(Model):
     """A candidate remediation."""
 
     digest: Annotated[str, Field(pattern="^(sha256:[0-9a-f]{64})?$")] = ""
-    """SHA-256 over the canonical JSON of all else but summary."""
+    """SHA-256 of the canonical JSON of all other fields except summary."""
     incident_uid: ShortText = ""
     """UID of the Incident that the plan is for."""
     issued_at: Timestamp
-    """Argument of the actions: whoever recomputes the steps with it must get the same ones."""
+    """Time the plan was created. An input to the actions, so that steps can be recomputed exactly."""
     runbook: ShortText
-    """Name of the Runbook that it comes from."""
+    """Name of the source Runbook."""
     cause: Cause
-    """The cause that it acts on."""
+    """The cause that the plan addresses."""
     object: TargetRef
     """The object that the runbook was applied to."""
     steps: Annotated[list[Step], Field(min_length=1, max_length=MAX_STEPS)]
@@ -195,16 +195,16 @@ class Plan(Model):
     risk: Risk
     """The highest risk of its steps."""
     proposal_only: bool = False
-    """True for a GitOps-owned target: the plan is shown to people and never executed."""
+    """True for a GitOps-managed target: the plan is recommended but never executed."""
     proposal_reason: Text = ""
-    """Why it is a proposal only."""
+    """Why the plan is only a proposal."""
     approval_reason: Text | None = None
     """Why the plan needs approval even in mode Auto. Absent if the policy's mode alone decides."""
     blast_radius: BlastRadius | None = None
     summary: LongText = ""
-    """For people; not part of the digest."""
+    """Human-readable summary. Not included in the digest."""
 
     @property
     def only_asks(self) -> bool:
-        """Whether it does nothing but hand over to people."""
+        """Whether the plan only escalates and changes nothing."""
         return all(step.action is ActionName.ESCALATE for step in self.steps)

@@ -1,4 +1,4 @@
-"""RemediationPolicy: what may be done, where, by which actions, how often, and who must agree."""
+"""The RemediationPolicy resource: allowed actions, scope, limits and approval requirements."""
 
 from __future__ import annotations
 
@@ -16,9 +16,9 @@ from incident_commander.api.statement import Severity
 
 
 class Mode(enum.StrEnum):
-    """Observe recommends only; Approve asks a person for each plan; Auto acts.
+    """Observe only recommends plans; Approve requires a user's approval for each plan; Auto executes them.
 
-    From the most to the least restrictive.
+    Ordered from most to least restrictive.
     """
 
     OBSERVE = "Observe"
@@ -34,10 +34,10 @@ class LabelSelector(Model):
 
 
 class PolicyMatch(Model):
-    """Which Incidents the policy is about. Empty matches everything."""
+    """Selects the Incidents that the policy applies to. Empty matches all."""
 
     namespaces: Annotated[list[ShortText], Field(max_length=64)] = []
-    """Shell globs over the target's namespace; the empty string stands for cluster-level objects."""
+    """Shell globs for the target's namespace. The empty string matches cluster-scoped objects."""
     selector: LabelSelector = LabelSelector()
     severities: Annotated[list[Severity], Field(max_length=3)] = []
     """Severities of the Incident."""
@@ -65,56 +65,57 @@ TimeText = Annotated[ShortText, Field(json_schema_extra={"format": "date-time"})
     "schedule must be five-field cron (minute hour day-of-month month day-of-week), for example 0 22 * * 5",
 )
 class FreezeWindow(Model):
-    """A time at which nothing is done: one time span, or a recurring one."""
+    """A one-off or recurring period during which no plans are executed."""
 
     name: ShortText
     """Name of the window, unique in its list."""
     schedule: ShortText | None = None
-    """Recurring: five-field cron at which the window begins."""
+    """Start of a recurring window, as a five-field cron expression."""
     duration_minutes: Annotated[int, Field(ge=1, le=10080)] | None = None
-    """Recurring: how long it lasts, in minutes."""
+    """Duration of a recurring window in minutes."""
     timezone: ShortText = "UTC"
     """IANA name of the time zone of schedule."""
     from_: Annotated[TimeText | None, Field(alias="from")] = None
-    """Once: begin (RFC 3339)."""
+    """Start of a one-off window (RFC 3339)."""
     until: TimeText | None = None
-    """Once: end (RFC 3339)."""
+    """End of a one-off window (RFC 3339)."""
 
 
-def _positive(field: str, example: str) -> Rule:
+def _require_positive_quantity(field: str, example: str) -> Rule:
     return Rule(
         f"!has(self.{field}) || (isQuantity(self.{field}) && quantity(self.{field}).isGreaterThan(quantity('0')))",
         f"{field} must be a positive Kubernetes quantity, for example {example}",
     )
 
 
-@_positive("maxMemory", "4Gi")
-@_positive("maxCPU", "4 or 500m")
-@_positive("maxVolume", "100Gi")
+@_require_positive_quantity("maxMemory", "4Gi")
+@_require_positive_quantity("maxCPU", "4 or 500m")
+@_require_positive_quantity("maxVolume", "100Gi")
 class Limits(Model):
-    """Bounds on what may be done."""
+    """Limits on remediation."""
 
     max_attempts: Annotated[int, Field(ge=1, le=5)] = 2
-    """Per Incident; attempts that did nothing or were inconclusive count."""
+    """Maximum attempts per Incident, including those that changed nothing or were inconclusive."""
     cooldown_seconds: Annotated[int, Field(ge=0, le=86400)] = 300
-    """Between two actions on one target."""
+    """Minimum time between actions on the same target, in seconds."""
     max_concurrent: Annotated[int, Field(ge=1, le=100)] = 3
-    """Actions carried out at once in the cluster. What is only being measured does not count."""
+    """Maximum concurrent actions in the cluster, excluding those under verification."""
     max_per_hour: Annotated[int, Field(ge=1, le=1000)] = 20
-    """Actions per hour in the cluster."""
+    """Maximum actions per hour in the cluster."""
     min_healthy_percent: Percent = 51
-    """Restarting or deleting never leaves fewer ready pods of the target than this."""
+    """Minimum percentage of the target's pods that must stay ready during a restart or deletion."""
     max_replicas: Annotated[int, Field(ge=1, le=10000)] = 20
-    """No workload is scaled beyond this."""
+    """Maximum replica count that a workload may be scaled to."""
     max_memory: ShortText = "4Gi"
     """No container's memory limit is raised beyond this quantity."""
     max_cpu: Annotated[ShortText, Field(alias="maxCPU")] = "4"
     """No container's CPU limit is raised beyond this quantity."""
     max_volume: ShortText | None = None
-    """No volume is grown beyond this quantity. Without it none is grown at all, for a volume never shrinks again."""
+    """Maximum size that a volume may be expanded to. If unset, expansion is disabled, because it cannot be undone."""
     delete_empty_dir_data: bool = False
-    """Pods with emptyDir volumes may be evicted, and what is in these is lost (as --delete-emptydir-data of kubectl
-    drain). So may those of a StatefulSet without claims be replaced.
+    """Allow evicting pods with emptyDir volumes and losing that data, like kubectl drain --delete-emptydir-data.
+
+    Also allows replacing such pods in a StatefulSet without PersistentVolumeClaims.
     """
 
 
@@ -123,23 +124,23 @@ class Limits(Model):
     "settleSeconds must be smaller than windowSeconds, or nothing would be measured",
 )
 class VerificationPolicy(Model):
-    """Overrides of the runbook's verification; what is left out stays as the runbook says."""
+    """Overrides for the Runbook's verification settings. Omitted fields keep the Runbook's values."""
 
     window_seconds: Annotated[int, Field(ge=5, le=7200)] | None = None
-    """For how long success is measured, in seconds."""
+    """Length of the verification window in seconds."""
     settle_seconds: Annotated[int, Field(ge=0, le=3600)] | None = None
-    """Not judged during this time after the write, in seconds."""
+    """Grace period after the write, in seconds."""
     poll_seconds: Annotated[int, Field(ge=1, le=600)] | None = None
-    """How often it is measured, in seconds."""
+    """Interval between checks in seconds."""
     promql: Annotated[list[PromQLCheck], Field(max_length=8), Key("name")] = []
-    """Queries that must hold as well, beside those of the runbook."""
+    """PromQL checks that must pass in addition to the Runbook's."""
 
 
 class ApprovalPolicy(Model):
-    """How long a person has to approve."""
+    """Settings for approval requests."""
 
     expires_after_seconds: Annotated[int, Field(ge=30, le=86400)] = 900
-    """Without a decision after so many seconds nothing is done."""
+    """Seconds until an approval request expires. An expired plan is not executed."""
 
 
 @Rule(
@@ -149,23 +150,25 @@ class ApprovalPolicy(Model):
     "The executor takes the higher of minQuorum and the default for the number of agents",
 )
 class ConsensusPolicy(Model):
-    """May only be stricter than the default."""
+    """Voting requirements, which may only be stricter than the defaults."""
 
     min_quorum: Annotated[int, Field(ge=1, le=64)] | None = None
-    """The quorum is the higher of this and the default (n+f+1)/2, rounded up. The default depends on the number of
-    agents, so that only the smallest legal one, 3, can be held against it here.
+    """The quorum is the higher of this value and the default, (n+f+1)/2 rounded up.
+
+    The default depends on the number of agents, so validation only enforces the lowest possible quorum, 3.
     """
     required_roles: Annotated[list[Role], Field(max_length=6)] = []
     """Roles that must be among the approvers."""
     round_seconds: Annotated[int, Field(ge=5, le=600)] = 60
     """How long a round is open, in seconds."""
     max_rounds: Annotated[int, Field(ge=1, le=5)] = 3
-    """After so many rounds without a quorum people are asked."""
+    """Number of rounds without a quorum after which the Incident is escalated."""
 
 
 class GitOps(enum.StrEnum):
-    """What to do with a target that a GitOps controller would revert: show the plan to people, or patch all
-    the same.
+    """How to treat a target that a GitOps controller would revert.
+
+    Propose only recommends the plan; Patch applies it anyway.
     """
 
     PROPOSE = "Propose"
@@ -182,8 +185,9 @@ class UserEdits(enum.StrEnum):
 
 
 class NetworkPolicies(enum.StrEnum):
-    """Whether the network plugin enforces NetworkPolicies, which no API tells. LimitTraffic needs Enforced: elsewhere
-    its NetworkPolicy would be stored and do nothing.
+    """Whether the network plugin enforces NetworkPolicies, which cannot be detected through the API.
+
+    LimitTraffic requires Enforced, because its NetworkPolicy would otherwise have no effect.
     """
 
     UNKNOWN = "Unknown"
@@ -196,19 +200,20 @@ class NetworkPolicies(enum.StrEnum):
     "for example [RestartRollout]; or use mode Observe",
 )
 class RemediationPolicySpec(Model):
-    """What may be done, where, by which actions, how often, and who must agree. The most restrictive policy that
-    matches wins; none means Observe.
+    """Allowed actions, scope, limits and approval requirements.
+
+    The most restrictive matching policy wins. If none matches, the mode is Observe.
     """
 
     mode: Mode = Mode.OBSERVE
     match: PolicyMatch = PolicyMatch()
     actions: Annotated[list[ActionName], Field(max_length=32)] = []
-    """Allowed actions; empty allows none but Escalate."""
+    """Allowed actions. If empty, only Escalate is allowed."""
     min_confidence: Percent = 0
-    """How sure a diagnosis must be before anything is done, in percent. The operator's own bars hold in any case."""
+    """Minimum diagnosis confidence for any action, in percent. The built-in thresholds always apply as well."""
     limits: Limits = Limits()
     freeze_windows: Annotated[list[FreezeWindow], Field(max_length=16), Key("name")] = []
-    """Times at which nothing is done."""
+    """Periods during which no plans are executed."""
     verification: VerificationPolicy = VerificationPolicy()
     approval: ApprovalPolicy = ApprovalPolicy()
     consensus: ConsensusPolicy = ConsensusPolicy()
@@ -218,16 +223,16 @@ class RemediationPolicySpec(Model):
 
 
 class RemediationPolicyStatus(Model):
-    """Whether the policy is understood."""
+    """Whether the policy is valid and effective."""
 
     observed_generation: Generation = 0
-    """metadata.generation that status is about."""
+    """The metadata.generation that this status reflects."""
     conditions: Annotated[list[Condition], Field(max_length=8), Key("type")] = []
     """Accepted and Effective."""
 
 
 class RemediationPolicy(Model):
-    """What may be done, where, by which actions, how often, and who must agree."""
+    """Controls which remediation actions are allowed, where, how often and with whose approval."""
 
     api_version: Literal["incidentcommander.io/v1alpha1"] = API_VERSION
     kind: Literal["RemediationPolicy"] = "RemediationPolicy"

@@ -1,4 +1,4 @@
-"""Kubernetes quantities (``500m``, ``1.5Gi``): exact in and exact out, never through a float.
+"""Kubernetes quantities (``500m``, ``1.5Gi``): exact parsing and formatting without floats.
 
 Syntax: apimachinery ``pkg/api/resource`` ("Quantity"): a signed decimal number, then a binary suffix, a
 decimal suffix, or an exponent.
@@ -22,22 +22,19 @@ _UNITS = ("", "Ki", "Mi", "Gi", "Ti")
 
 @lru_cache(maxsize=1024)
 def parse_quantity(text: str) -> Decimal:
-    """The number that a quantity stands for, in its base unit (bytes, cores, pieces).
-
-    Raises ``ValueError`` when the text is not a quantity.
-    """
-    found = _SYNTAX.fullmatch(text)
-    if found is None or not text.isascii():
+    """Parse a quantity into its base unit (bytes, cores or a count). Raises ``ValueError`` if it is invalid."""
+    match = _SYNTAX.fullmatch(text)
+    if match is None or not text.isascii():
         raise ValueError(f"{text[:64]!r} is not a Kubernetes quantity; write for example 500m, 2, 512Mi or 1.5Gi")
-    number = Decimal(found["number"])
-    if found["suffix"] in _BINARY:
-        return number * Decimal(1024) ** _BINARY[found["suffix"]]
-    exponent = _DECIMAL[found["suffix"]] if found["suffix"] else int(found["exponent"] or 0)
+    number = Decimal(match["number"])
+    if match["suffix"] in _BINARY:
+        return number * Decimal(1024) ** _BINARY[match["suffix"]]
+    exponent = _DECIMAL[match["suffix"]] if match["suffix"] else int(match["exponent"] or 0)
     return number.scaleb(exponent)
 
 
 def format_memory(size: int) -> str:
-    """Bytes in the largest binary unit that holds them exactly: ``512Mi``, ``1536Mi``, ``1Gi``, ``1000``."""
+    """Format bytes in the largest binary unit that is exact: ``512Mi``, ``1536Mi``, ``1Gi``, ``1000``."""
     for suffix, power in reversed(_BINARY.items()):
         unit: int = 1024**power
         if size and size % unit == 0:
@@ -46,13 +43,13 @@ def format_memory(size: int) -> str:
 
 
 def format_cpu(cores: Decimal) -> str:
-    """Cores, rounded up to whole milli-cores (what the API server stores): ``250m``, ``2``, ``1500m``."""
+    """Format cores, rounded up to whole millicores as the API server does: ``250m``, ``2``, ``1500m``."""
     milli = int((cores * _MILLI).to_integral_value(ROUND_CEILING))
     return f"{milli}m" if milli % 1000 else str(milli // 1000)
 
 
 def readable(size: float) -> str:
-    """Bytes for people: three digits and a binary unit."""
+    """Format bytes for display, with three significant digits and a binary unit."""
     amount, unit = abs(size), 0
     while amount >= 1000 and unit < len(_UNITS) - 1:
         amount, unit = amount / 1024, unit + 1

@@ -1,6 +1,6 @@
-"""Reasons of conditions, Events and timeline entries, and those of refusals and guards on which something depends.
+"""Reasons for conditions, Events and timeline entries, and refusal reasons that code depends on.
 
-A reason that nobody but people reads stands beside its message alone (``Refusal``, ``deny``).
+Display-only reasons are defined inline with their message (``Refusal``, ``deny``).
 """
 
 from __future__ import annotations
@@ -9,7 +9,7 @@ import enum
 
 
 class Reason(enum.StrEnum):
-    """CamelCase, as Kubernetes writes them."""
+    """CamelCase reasons for Incident transitions and refusals."""
 
     RECEIVED = "AlertReceived"
     EFFECT = "EffectOfAnother"
@@ -61,20 +61,20 @@ class Reason(enum.StrEnum):
     UNDONE = "Undone"
     UNDO_FAILED = "UndoFailed"
     NOT_TAKEN_BACK = "NotTakenBack"
-    """An attempt that stands: it was to be undone after its time, and no person asks for it."""
+    """The attempt remains applied: the time for an automatic undo has passed and no user has requested one."""
     UNDO_REQUESTED = "UndoRequested"
     REMEDIATED = "Remediated"
     SELF_HEALED = "SelfHealed"
     HEALTHY = "Healthy"
     ESCALATED = "Escalated"
     CLAIMED = "TakenOver"
-    """A person works on it; also what the executor's guard says then."""
+    """A user has claimed the Incident. Also the reason of the corresponding guard."""
     RELEASED = "HandedBack"
     DECISION_REFUSED = "DecisionRefused"
     NOT_DELIVERED = "MessageNotDelivered"
     NOT_RECORDED = "AuditEventsNotDelivered"
 
-    # Of refusals and guards, as attempts and votes record them.
+    # Refusal and guard reasons, recorded in attempts and votes.
     ACTION_DISABLED = "ActionDisabled"
     COOLDOWN = "Cooldown"
     HOURLY_BUDGET_SPENT = "HourlyBudgetSpent"
@@ -85,13 +85,13 @@ class Reason(enum.StrEnum):
     CHANGED_SINCE = "ChangedSince"
     PARTLY_APPLIED = "PartlyApplied"
     FOUND_DONE = "FoundDone"
-    """A step that was found done after a restart, where nothing shows who did it: it is never taken back."""
+    """After a restart, the step was already applied by an unknown writer. It is never undone."""
     CHANGED_BACK = "ChangedBack"
-    """A step that was to be undone, and that somebody had changed back by hand."""
+    """The step was reverted manually before the operator could undo it."""
 
 
 class StatementReason(enum.StrEnum):
-    """``InvalidStatement.reason``. The first six are about the envelope, which anybody could have written."""
+    """Values of ``InvalidStatement.reason``. The first six concern the unauthenticated envelope."""
 
     TOO_LARGE = "EnvelopeTooLarge"
     MALFORMED_ENVELOPE = "MalformedEnvelope"
@@ -100,7 +100,7 @@ class StatementReason(enum.StrEnum):
     UNKNOWN_KEY = "UnknownKey"
     BAD_SIGNATURE = "BadSignature"
     AMBIGUOUS_KEY = "AmbiguousKey"
-    """Two Agents list one key, or one name stands twice: nobody can say who signed."""
+    """The signer is ambiguous: two Agents list the same key, or a name appears twice."""
     NOT_CANONICAL = "NotCanonicalJSON"
     MALFORMED_STATEMENT = "MalformedStatement"
     WRONG_AGENT = "WrongAgent"
@@ -117,7 +117,7 @@ class StatementReason(enum.StrEnum):
 
 
 class CertificateReason(enum.StrEnum):
-    """``InvalidCertificate.reason``."""
+    """Values of ``InvalidCertificate.reason``."""
 
     FOREIGN_INCIDENT = "ForeignIncident"
     FOREIGN_PLAN = "ForeignPlan"
@@ -131,7 +131,7 @@ class CertificateReason(enum.StrEnum):
     EXPIRED = "Expired"
     WRONG_EXPIRY = "WrongExpiry"
     BAD_ENVELOPE = "BadEnvelope"
-    """One envelope does not open as a vote of this round; the message names it and says why."""
+    """An envelope is not a valid vote for this round."""
     NOT_AN_APPROVAL = "NotAnApproval"
     DUPLICATE_VOTE = "DuplicateVote"
     QUORUM_NOT_REACHED = "QuorumNotReached"
@@ -139,7 +139,7 @@ class CertificateReason(enum.StrEnum):
 
 
 class PolicyReason(enum.StrEnum):
-    """Reasons of the two conditions."""
+    """Reasons for a RemediationPolicy's Accepted and Effective conditions."""
 
     ACCEPTED = "Accepted"
     NOT_UNDERSTOOD = "NotUnderstood"
@@ -153,7 +153,7 @@ class PolicyReason(enum.StrEnum):
 
 
 class NotificationReason(enum.StrEnum):
-    """Of the conditions of a NotificationPolicy."""
+    """Reasons for a NotificationPolicy's conditions."""
 
     ACCEPTED = "Accepted"
     INVALID_VALUE = "InvalidValue"
@@ -163,9 +163,9 @@ class NotificationReason(enum.StrEnum):
 
 
 class VoteReason(enum.StrEnum):
-    """Why an agent votes as it does."""
+    """Reasons for an agent's vote."""
 
-    # Of any voter against a plan, whatever its own question says.
+    # Objections that any agent can raise.
     CAUSE_UNKNOWN = "CauseUnknown"
     CAUSE_NOT_SUPPORTED = "CauseNotSupported"
     HEALTHY_BYSTANDER = "HealthyBystander"
@@ -173,14 +173,14 @@ class VoteReason(enum.StrEnum):
     OTHER_PLAN = "OtherPlan"
     PLAN_STALE = "PlanStale"
 
-    # Of detection.
+    # Detection agent.
     SYMPTOM_PRESENT = "SymptomPresent"
     SYMPTOM_FLAPPING = "SymptomFlapping"
     SYMPTOM_GONE = "SymptomGone"
     SYMPTOM_UNKNOWN = "SymptomUnknown"
     SYMPTOM_PREDICTED = "SymptomPredicted"
 
-    # Of diagnosis.
+    # Diagnosis agent.
     ASKS_PEOPLE = "AsksPeople"
     TARGET_GONE = "TargetGone"
     OBJECT_REPLACED = "ObjectReplaced"
@@ -188,13 +188,13 @@ class VoteReason(enum.StrEnum):
     ACTS_ON_TOP_CAUSE = "ActsOnTopCause"
     ACTS_ON_SYMPTOM = "ActsOnSymptom"
 
-    # Of resolution, which may also give the reason of a refusal.
+    # Resolution agent, which may also use a refusal's reason.
     PLAN_UNCHANGED = "PlanUnchanged"
     NOT_PROPOSED = "NotProposed"
     TARGET_NOT_FOUND = "TargetNotFound"
     NO_LONGER_POSSIBLE = "NoLongerPossible"
 
-    # Of prediction.
+    # Prediction agent.
     WAITING_IS_WORSE = "WaitingIsWorse"
     WAITING_IS_BETTER = "WaitingIsBetter"
     NO_ROOM = "NoRoom"
@@ -203,7 +203,7 @@ class VoteReason(enum.StrEnum):
     GAIN_TOO_SHORT = "GainTooShort"
     NOTHING_TO_COMPARE = "NothingToCompare"
 
-    # Of verification.
+    # Verification agent.
     DRY_RUN_PASSED = "DryRunPassed"
     DRY_RUN_REFUSED = "DryRunRefused"
     DRY_RUN_UNKNOWN = "DryRunUnknown"
@@ -211,7 +211,7 @@ class VoteReason(enum.StrEnum):
     NOT_UNDOABLE = "NotUndoable"
     NOT_MEASURABLE = "NotMeasurable"
 
-    # Of communication; where it says no, the reason is the guard's own.
+    # Communication agent. Its rejections use the guard's reason.
     ALLOWED_NOW = "AllowedNow"
     APPROVAL_WILL_BE_ASKED = "ApprovalWillBeAsked"
     RECOMMENDATION_ONLY = "RecommendationOnly"

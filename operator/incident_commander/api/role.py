@@ -1,4 +1,4 @@
-"""The duties of agents."""
+"""Agent roles."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import enum
 
 
 class Role(enum.StrEnum):
-    """The six duties; each asks a question of its own of a plan."""
+    """The six agent roles. Each checks a different aspect of a plan."""
 
     DETECTION = "detection"
     DIAGNOSIS = "diagnosis"

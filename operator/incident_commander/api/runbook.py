@@ -1,4 +1,4 @@
-"""Runbook: from a cause to the steps that mend it. Plain YAML that a team may copy and change."""
+"""The Runbook resource, which maps causes to remediation steps."""
 
 from __future__ import annotations
 
@@ -37,16 +37,16 @@ class Precondition(enum.StrEnum):
 
 
 class RunbookMatch(Model):
-    """Which hypotheses it is for. Empty lists match everything."""
+    """Selects the hypotheses that the Runbook applies to. Empty lists match all."""
 
     causes: Annotated[list[Cause], Field(min_length=1, max_length=16)]
-    """Causes that it mends."""
+    """Causes that the Runbook addresses."""
     kinds: Annotated[list[ShortText], Field(max_length=16)] = []
     """Kinds of the target."""
     alerts: Annotated[list[ShortText], Field(max_length=32)] = []
     """Names of alerts."""
     min_confidence: Percent = MIN_CONFIDENCE
-    """Confidence of the hypothesis, 0-100."""
+    """Minimum confidence of the hypothesis, in percent."""
 
 
 class RunbookStep(Model):
@@ -55,27 +55,27 @@ class RunbookStep(Model):
     name: ShortText
     """Name of the step, unique in the runbook."""
     action: ActionName
-    """Entry of the catalogue."""
+    """Name of the action."""
     parameters: Annotated[dict[str, ShortText], Field(max_length=16)] = {}
     """Parameters of the action. Values may refer to the hypothesis: ${facts.container}, ${target.name}."""
     on: Annotated[Literal["Target", "Object", "Pod", "ConfigMap", "Deployment"], Field(alias="actOn")] = "Target"
-    """Act on the Incident's target, on the object that the hypothesis names, on the pod that shows the symptom, on the
-    ConfigMap that was changed right before, or on the Deployment whose pods a drain waits for.
+    """The object to act on: the Incident's Target, the Object in the hypothesis, the affected Pod, the recently changed
+    ConfigMap, or the Deployment that blocks a drain.
 
-    ``actOn`` outside: YAML 1.1, which kubectl and PyYAML read, takes a bare ``on`` for a boolean.
+    Serialised as ``actOn``, because YAML 1.1 (kubectl, PyYAML) parses a bare ``on`` as a boolean.
     """
 
 
 class RunbookSpec(Model):
-    """From a cause to the steps that mend it."""
+    """Matching rules, remediation steps and verification settings."""
 
     description: LongText = ""
-    """For people: when it helps, what it risks."""
+    """Human-readable description of when the Runbook helps and what it risks."""
     match: RunbookMatch
     priority: Annotated[int, Field(ge=0, le=1000)] = 100
     """Higher is tried first among runbooks that match the same hypothesis."""
     preconditions: Annotated[list[Precondition], Field(max_length=8)] = []
-    """Facts that must hold before it is a candidate."""
+    """Conditions that must be met for the Runbook to be considered."""
     steps: Annotated[
         list[RunbookStep],
         Field(min_length=1, max_length=4),
@@ -83,17 +83,17 @@ class RunbookSpec(Model):
         Rule(
             "!self.exists(s, s.action == 'Escalate') || "
             "(self.filter(s, s.action == 'Escalate').size() == 1 && self[self.size() - 1].action == 'Escalate')",
-            "Escalate hands over to people: it can stand once, as the last step",
+            "Escalate may appear only once, as the last step",
         ),
     ]
-    """What is done, in order. Escalate can only be the last one."""
+    """Steps to execute, in order. Escalate may only be the last step."""
     verification: VerificationPlan = VerificationPlan()
     runbook_url: Text = ""
-    """Link to the runbook for people."""
+    """Link to the team's written runbook."""
 
 
 class Runbook(Model):
-    """From a cause to the steps that mend it. Plain YAML that a team may copy and change."""
+    """Maps diagnosed causes to remediation steps. Teams can copy and adapt the built-in Runbooks."""
 
     api_version: Literal["incidentcommander.io/v1alpha1"] = API_VERSION
     kind: Literal["Runbook"] = "Runbook"

@@ -15,7 +15,7 @@ Schema = Mapping[str, Any]
 
 
 def crd_folder() -> Path:
-    """Where the CRDs are: in the installed package, else in the source tree. Raises ``ConfigurationError``."""
+    """Return the CRD directory of the installed package or source tree. Raises ``ConfigurationError``."""
     package = Path(__file__).resolve().parents[1]
     for folder in (package / "data" / "crds", package.parents[1] / "crds"):
         if folder.is_dir():
@@ -25,11 +25,13 @@ def crd_folder() -> Path:
 
 @cache
 def schemas() -> Mapping[str, Schema]:
-    """The schema of each CRD by ``Kind.resource``, read once."""
-    found: dict[str, Schema] = {}
+    """Return the cached schema of each CRD, keyed by ``Kind.resource``."""
+    by_resource: dict[str, Schema] = {}
     for file in sorted(crd_folder().glob("*.yaml")):
         for crd in yaml.load_all(file.read_text(encoding="utf-8"), Loader=yaml.CSafeLoader):
             if crd and crd.get("kind") == "CustomResourceDefinition":
                 spec = crd["spec"]
-                found[f"{spec['names']['plural']}.{spec['group']}"] = spec["versions"][0]["schema"]["openAPIV3Schema"]
-    return found
+                by_resource[f"{spec['names']['plural']}.{spec['group']}"] = spec["versions"][0]["schema"][
+                    "openAPIV3Schema"
+                ]
+    return by_resource

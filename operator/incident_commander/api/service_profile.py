@@ -1,4 +1,4 @@
-"""ServiceProfile: what a service is worth to whom, so that an outage can be told in minutes, users and money."""
+"""The ServiceProfile resource: business data for estimating an outage's impact in minutes, users and money."""
 
 from __future__ import annotations
 
@@ -13,54 +13,55 @@ from incident_commander.api.policy import LabelSelector
 
 
 class Cost(Model):
-    """What a minute costs in which nobody is served."""
+    """The cost of one minute of full outage."""
 
     per_minute: Number
     """Revenue that is lost, or cost that arises, in a minute of full outage: a decimal number as text."""
     currency: Annotated[str, Field(pattern="^[A-Z]{3}$")]
     """ISO 4217, for example EUR."""
     basis: Text = ""
-    """Where the number comes from. It stands beside every sum in reports."""
+    """Source of the value, shown with every cost in reports."""
 
 
 class Objective(Model):
-    """What was promised (SLO), and how it is measured."""
+    """The service level objective (SLO) and how it is measured."""
 
     percent: Annotated[str, Field(pattern=r"^[0-9]{1,2}(\.[0-9]{1,5})?$")] = "99.9"
-    """Share of requests that must succeed, as text."""
+    """Percentage of requests that must succeed, as a string."""
     window_days: Annotated[int, Field(ge=1, le=366)] = 30
-    """Time over which that is promised."""
+    """SLO window in days."""
     error_ratio: Annotated[str, Field(max_length=1024)] = ""
-    """PromQL for the share of requests that fail, 0 to 1. Empty: what common libraries, meshes and gateways export."""
+    """PromQL for the error ratio, from 0 to 1. Defaults to the metrics of common libraries, meshes and gateways."""
     max_latency_milliseconds: Annotated[int, Field(ge=1)] | None = None
-    """A mean duration of requests from which on users notice. Left out: slowness does not count."""
+    """Mean request latency at which users are considered affected. If unset, latency is ignored."""
 
 
 class ServiceProfileSpec(Model):
-    """Which workloads of its namespace it is about, and what they are worth. Every part may be left out: then reports
-    do without what follows from it.
+    """Selects workloads in the namespace and describes their business value.
+
+    All fields are optional; reports omit estimates that depend on a missing field.
     """
 
     targets: Annotated[list[ShortText], Field(max_length=32)] = []
-    """Shell globs over KIND/NAME, for example Deployment/web-*. Empty: all that selector matches."""
+    """Shell globs for KIND/NAME, for example Deployment/web-*. If empty, only the selector applies."""
     selector: LabelSelector = LabelSelector()
     """Labels of the target."""
     tier: ShortText = ""
-    """How important it is, in your words."""
+    """Free-form service tier."""
     team: ShortText = ""
-    """Who owns it; monthly reports can be made for one team."""
+    """The owning team. Monthly reports can be filtered by team."""
     escalation: ShortText = ""
-    """Who is called when it is down, for reports."""
+    """Escalation contact, shown in reports."""
     users: Annotated[int, Field(ge=0)] | None = None
-    """How many people use it at a time."""
+    """Number of concurrent users."""
     cost: Cost | None = None
     objective: Objective | None = None
     by_hand: ByHand | None = None
-    """For the time before there are records of your own incidents: reports estimate from it what was avoided."""
+    """Manual recovery baseline. Reports use it to estimate avoided downtime until enough Incidents are recorded."""
 
 
 class ServiceProfile(Model):
-    """What a service is worth to whom."""
+    """Describes a service's owner, users, outage cost and SLO, for impact estimates."""
 
     api_version: Literal["incidentcommander.io/v1alpha1"] = API_VERSION
     kind: Literal["ServiceProfile"] = "ServiceProfile"

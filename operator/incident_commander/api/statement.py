@@ -1,4 +1,4 @@
-"""What agents say: the payload of a signed envelope. One class per thing that can be said."""
+"""Agent statements: the payloads of signed envelopes, with one class per statement type."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ class Citation(Model):
     """One fact that can be looked up again.
 
     Object: ``ref`` is ``Kind/namespace/name``, ``path`` a field path such as
-    ``status.containerStatuses[0].state.waiting.reason``, ``value`` what stood there at ``resource_version``.
+    ``status.containerStatuses[0].state.waiting.reason``, ``value`` its value at ``resource_version``.
     Event: ``ref`` is the involved object, ``path`` the event's reason, ``value`` its message.
     Metric: ``ref`` is the query, ``value`` the number with its unit. Log: ``ref`` is
     ``Pod/namespace/name/container`` (``:previous`` appended for the last container), ``path`` is
@@ -42,19 +42,19 @@ class Citation(Model):
     log, or the alert's name.
     """
     path: Text = ""
-    """Field path inside of the object, the event's reason, or which line of the log."""
+    """Field path in the object, the Event's reason, or the log line number."""
     value: Text = ""
-    """What stood there: the field's value, the number with its unit, the log line."""
+    """The observed field value, measurement with unit, or log line."""
     resource_version: ShortText | None = None
     """resourceVersion at which the object was read."""
 
 
 MIN_CONFIDENCE = 60
-"""Percent. On less nobody acts: the coordinator waits for a better diagnosis, and then asks people."""
+"""Minimum confidence to act, in percent. Below it, the coordinator waits for a better diagnosis, then escalates."""
 
 
 MAX_FACTS = 32
-"""Of a hypothesis."""
+"""Maximum number of facts per hypothesis."""
 
 
 class Hypothesis(Model):
@@ -65,19 +65,19 @@ class Hypothesis(Model):
     object: TargetRef | None = None
     """The object that is the cause, when that is not the target itself."""
     confidence: Percent
-    """0-100."""
+    """Confidence in percent."""
     summary: Text
-    """For people, one sentence."""
+    """One-sentence summary of the cause."""
     evidence: Annotated[list[Citation], Field(max_length=12)] = []
-    """The facts that it rests on."""
+    """Supporting evidence."""
     facts: Annotated[dict[str, ShortText], Field(max_length=MAX_FACTS)] = {}
     """Parameters that runbooks may refer to as ${facts.NAME}."""
     analyser: ShortText | None = None
-    """The question of the diagnosis whose rules found it."""
+    """Name of the analyser that produced the hypothesis."""
 
 
 class AlertState(enum.StrEnum):
-    """Whether the symptom is there. Unknown when neither alert state nor health could be read."""
+    """Whether the symptom is present. Unknown when neither alert state nor health could be read."""
 
     FIRING = "Firing"
     FLAPPING = "Flapping"
@@ -94,65 +94,65 @@ class Severity(enum.StrEnum):
 
 
 class Assessment(Model):
-    """Detection's statement."""
+    """The detection agent's statement."""
 
     type: Literal["Assessment"] = "Assessment"
     state: AlertState
-    """Whether the symptom is there. Unknown when it could not be read."""
+    """Whether the symptom is present. Unknown when it could not be read."""
     severity: Severity
-    """Severity as detection sees it."""
+    """Severity as assessed by the detection agent."""
     storm: bool = False
     """Part of an alert storm."""
     target: TargetRef | None = None
-    """The workload as detection sees it."""
+    """The workload identified by the detection agent."""
     message: Message = ""
     evidence: Annotated[list[Citation], Field(max_length=12)] = []
-    """The facts that it rests on."""
+    """Supporting evidence."""
 
 
 class Diagnosis(Model):
-    """Diagnosis' statement: hypotheses, best first, and what could not be read."""
+    """The diagnosis agent's statement: hypotheses, most likely first, and gaps in the evidence."""
 
     type: Literal["Diagnosis"] = "Diagnosis"
     hypotheses: Annotated[list[Hypothesis], Field(max_length=8)]
     gaps: Annotated[list[Text], Field(max_length=16)] = []
     healthy: bool | None = None
-    """True where all that was asked about is as it should be, and no alert says otherwise. Left out else."""
+    """True if everything in scope is healthy and no alert contradicts that. Otherwise omitted."""
     explained: bool | None = None
-    """True where each alert that fires has a harmless reason that lasts: nobody needs to be called. Left out else."""
+    """True if every firing alert has a lasting, harmless explanation and needs no page. Otherwise omitted."""
     after: ShortText | None = None
-    """The attempt after which this was seen, where it answers whether the cause that was acted on is gone."""
+    """ID of the preceding attempt, if this diagnosis checks whether that attempt removed the cause."""
 
 
 class Forecast(Model):
-    """Prediction's statement. Times are seconds from ``issuedAt``."""
+    """The prediction agent's statement. Times are in seconds from ``issuedAt``."""
 
     type: Literal["Forecast"] = "Forecast"
     abstained: bool
-    """True when there were too few points; message says how many."""
+    """True if there were too few samples for a forecast; message gives the count."""
     series: Text = ""
     """The series that drives the forecast."""
     current: ShortText = ""
-    """Its value now, with the unit."""
+    """Current value of the series, with its unit."""
     limit: ShortText = ""
-    """The value at which it is exhausted, with the unit."""
+    """The value at which the resource is exhausted, with its unit."""
     slope_per_hour: ShortText = ""
     """Robust trend, in the series' unit per hour."""
     exhaustion_seconds: int | None = None
-    """Best estimate of the time to exhaustion, in seconds from the statement; left out when there is none ahead."""
+    """Estimated seconds from the statement until exhaustion. Omitted if no exhaustion is forecast."""
     exhaustion_low_seconds: int | None = None
     """Lower end of the interval, in seconds."""
     exhaustion_high_seconds: int | None = None
     """Upper end of the interval, in seconds."""
     message: Message = ""
     evidence: Annotated[list[Citation], Field(max_length=12)] = []
-    """The facts that it rests on."""
+    """Supporting evidence."""
 
 
 class Hold(Model):
-    """A guard refuses the best plan now, and will not for ever: it is put to the vote when that has passed.
+    """A temporary guard refusal that defers the vote on the best plan.
 
-    ``guard``, ``reason`` and ``message`` are the guard's; ``until`` is when it is worth asking again.
+    ``guard``, ``reason`` and ``message`` come from the guard; ``until`` is the time to retry.
     """
 
     guard: ShortText
@@ -176,20 +176,20 @@ class RejectedPlan(Model):
 
 
 class Proposal(Model):
-    """Resolution's statement: candidate plans, best first. Empty: ``message`` says why nothing fits."""
+    """The resolution agent's statement: candidate plans, best first. If there are none, ``message`` explains why."""
 
     type: Literal["Proposal"] = "Proposal"
     serial: Annotated[int, Field(ge=1)]
-    """Equals ``status.planningSerial``: an older proposal does not count."""
+    """Must equal ``status.planningSerial``; older proposals are ignored."""
     plans: Annotated[list[Plan], Field(max_length=4)]
     message: Text = ""
     rejected: Annotated[list[RejectedPlan], Field(max_length=MAX_REJECTED_PLANS)] | None = None
     hold: Hold | None = None
-    """What stands in the way of the first plan now."""
+    """The guard refusal that currently defers the first plan."""
 
 
 class Account(Model):
-    """Communication's statement: the story for people, who must know, and what stands in the way now."""
+    """The communication agent's statement: a summary, its audience and any current blocker."""
 
     type: Literal["Account"] = "Account"
     story: LongText
@@ -199,8 +199,9 @@ class Account(Model):
 
 
 class Measurement(Model):
-    """How success will be measured, and whether that is possible now. Verification says it in its vote; earlier
-    versions made a statement of it.
+    """Whether and how a fix can be verified.
+
+    A legacy statement: the verification agent now reports this in its vote.
     """
 
     type: Literal["Measurement"] = "Measurement"
@@ -217,7 +218,7 @@ class Decision(enum.StrEnum):
 
 
 class Vote(Model):
-    """A vote on one plan in one round. Replayed, expired or foreign votes do not count."""
+    """A vote on one plan in one round. Replayed, expired or foreign votes are ignored."""
 
     type: Literal["Vote"] = "Vote"
     round: Annotated[int, Field(ge=1, le=16)]
@@ -234,11 +235,11 @@ Body = Annotated[
 
 
 class Statement(Model):
-    """The signed payload: who says what about which Incident, and until when it counts."""
+    """The signed payload: an agent's statement about an Incident, with its validity period."""
 
     incident_uid: ShortText
     incident: ShortText
-    """``namespace/name``, for people; ``incident_uid`` is what binds."""
+    """``namespace/name``, for display. Only ``incident_uid`` is authoritative."""
     agent: ShortText
     role: ShortText
     issued_at: Timestamp
@@ -246,5 +247,5 @@ class Statement(Model):
     generation: int = 0
     """``metadata.generation`` of the Incident that the statement is about."""
     target: Text | None = None
-    """What the Incident was about (``IncidentSpec.about``); None in statements of versions that did not say it."""
+    """The Incident's target (``IncidentSpec.about``). None in statements from older versions."""
     body: Body

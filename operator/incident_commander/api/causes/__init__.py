@@ -1,4 +1,4 @@
-"""The causes that a diagnosis can name; Runbooks match on them. ``records.py`` has all that is known of each."""
+"""The causes that a diagnosis can report and Runbooks match on, defined in ``records.py``."""
 
 from incident_commander.api.causes.records import Cause
 
