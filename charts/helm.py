@@ -1,4 +1,4 @@
-"""Running Helm: the one of $HELM, the one that e2e/cluster/binaries has built, or the one on PATH."""
+"""Helm wrapper. Uses $HELM, the binary from e2e/cluster/binaries, or helm on PATH, in that order."""
 
 from __future__ import annotations
 
@@ -17,28 +17,28 @@ _BINARIES = ROOT / "e2e" / "cluster" / "binaries"
 
 
 class HelmError(Exception):
-    """Helm is not there, or refused; the message is its own."""
+    """Helm is not installed, or a Helm command failed."""
 
 
 @cache
 def program() -> Path:
-    """Raises HelmError that says how to get it."""
-    if named := os.environ.get("HELM"):
-        return Path(named)
-    asked = subprocess.run(
+    """Return the path to Helm. Raises HelmError with installation instructions if it is missing."""
+    if configured := os.environ.get("HELM"):
+        return Path(configured)
+    result = subprocess.run(
         [sys.executable, str(_BINARIES), "helm", "--where"], capture_output=True, text=True, check=True
     )
-    built = Path(asked.stdout.strip()) / "helm"
+    built = Path(result.stdout.strip()) / "helm"
     if os.access(built, os.X_OK):
         return built
-    if found := shutil.which("helm"):
-        return Path(found)
+    if on_path := shutil.which("helm"):
+        return Path(on_path)
     raise HelmError("there is no helm: `e2e/cluster/binaries helm` builds it (minutes, once), or set HELM")
 
 
 def helm(*arguments: str, env: Mapping[str, str] | None = None, seconds: float = 120) -> str:
-    """Standard output. Raises HelmError with what Helm said."""
-    ran = subprocess.run(
+    """Run Helm and return its stdout. Raises HelmError with its output on failure."""
+    result = subprocess.run(
         [str(program()), *arguments],
         capture_output=True,
         text=True,
@@ -46,12 +46,12 @@ def helm(*arguments: str, env: Mapping[str, str] | None = None, seconds: float =
         env={**os.environ, **(env or {})},
         timeout=seconds,
     )
-    if ran.returncode:
-        raise HelmError(f"helm {' '.join(arguments[:3])}: {ran.stderr.strip() or ran.stdout.strip()}")
-    return ran.stdout
+    if result.returncode:
+        raise HelmError(f"helm {' '.join(arguments[:3])}: {result.stderr.strip() or result.stdout.strip()}")
+    return result.stdout
 
 
 def template(*arguments: str, values: Sequence[Path] = (), chart: Path = CHART, namespace: str = NAMESPACE) -> str:
-    """The manifests that an installation would get, the hooks' included."""
+    """Render the chart's manifests, including hooks."""
     files = [part for file in values for part in ("--values", str(file))]
     return helm("template", "incident-commander", str(chart), "--namespace", namespace, *files, *arguments)

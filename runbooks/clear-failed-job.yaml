@@ -22,8 +22,8 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Job ${object.name} failed (${facts.failure}) and was deleted; its work was not done. kubectl incident undo makes it
-          again, suspended.
+          Job ${object.name} failed (${facts.failure}) and was deleted; its work was not done. kubectl incident undo
+          recreates it, suspended.
   verification:
     windowSeconds: 60
     settleSeconds: 0

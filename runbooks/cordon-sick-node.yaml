@@ -20,8 +20,8 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Node ${object.name} is sick (${facts.reason}) and was cordoned. Look at its kubelet and machine, then
-          uncordon it or take it out: kubectl describe node ${object.name}
+          Node ${object.name} is unhealthy (${facts.reason}) and was cordoned. Check its kubelet and host, then
+          uncordon it or remove it: kubectl describe node ${object.name}
   verification:
     windowSeconds: 60
     settleSeconds: 0

@@ -21,8 +21,8 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Node ${object.name} is under pressure (${facts.condition}); its pods were moved and it takes no new ones. Look at
-          its machine, then: kubectl uncordon ${object.name}
+          Node ${object.name} is under pressure (${facts.condition}); it was cordoned and drained. Check
+          the host, then run: kubectl uncordon ${object.name}
   verification:
     windowSeconds: 120
     settleSeconds: 0

@@ -21,8 +21,8 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} gives connections to ${facts.dependency} not back, or its pool is too small. The
-          restart only gains time: find where a connection is not closed.
+          ${object.kind} ${object.name} leaks connections to ${facts.dependency}, or its pool is too small. The
+          restart is a temporary fix: find where a connection is not closed.
   verification:
     windowSeconds: 600
     settleSeconds: 60

@@ -21,8 +21,8 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} had used up its ${facts.resource}. The restart only gains time: find what it does
-          not close, or raise the limit if it needs so many.
+          ${object.kind} ${object.name} exhausted its ${facts.resource}. The restart is a temporary fix: find what it does
+          not close, or raise the limit if the usage is expected.
   verification:
     windowSeconds: 600
     settleSeconds: 60

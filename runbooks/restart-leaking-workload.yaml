@@ -21,7 +21,7 @@ spec:
       parameters:
         message: >-
           Container ${facts.container} of ${object.kind} ${object.name} leaks memory (${facts.growthPerHour} per hour).
-          The restart only gains time: find the leak, or the last change that brought it.
+          The restart is a temporary fix: find the leak, or the last change that introduced it.
   verification:
     windowSeconds: 600
     settleSeconds: 60

@@ -21,7 +21,7 @@ spec:
       parameters:
         message: >-
           CronJob ${object.name} failed ${facts.failures} times (${facts.failure}) and was suspended: its work is not
-          being done. Mend it, then set spec.suspend to false.
+          being done. Fix it, then set spec.suspend to false.
   verification:
     windowSeconds: 60
     settleSeconds: 0

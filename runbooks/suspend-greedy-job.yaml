@@ -20,7 +20,7 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Job ${object.name} was suspended: its work is not done. Let it take fewer connections, then set spec.suspend to false.
+          Job ${object.name} was suspended: its work is not done. Reduce its connection usage, then set spec.suspend to false.
   verification:
     windowSeconds: 600
     settleSeconds: 60

@@ -1,4 +1,4 @@
-"""One record for each cause: all that is known of it. To add one see "A new cause" in docs/developing.md."""
+"""The definition of every cause. To add one, see docs/developing.md."""
 
 from __future__ import annotations
 
@@ -10,171 +10,174 @@ from typing import Any, Self
 
 @dataclass(frozen=True, slots=True)
 class Advice:
-    """What people read when no plan fits or helps. ``make generate`` writes ``runbooks/escalate-NAME.yaml`` from it."""
+    """Escalation advice for when no plan applies or helps.
+
+    ``make generate`` writes ``runbooks/escalate-NAME.yaml``.
+    """
 
     name: str
     reason: str
-    """Why this is for people to decide."""
+    """Why the cause needs manual action."""
     message: str
-    """What is wrong and what to do, with references such as ``${facts.pod}`` and ``${object.name}``."""
+    """One sentence on the problem, then the next step. May use references such as ``${facts.pod}``."""
     who: str = ""
-    """Who can do it, with references; empty: whoever owns the object of the hypothesis."""
+    """The responsible party, with references. Defaults to the owner of the hypothesis' object."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Record:
-    """What is known of one cause. Other causes are named by their values, separated by spaces."""
+    """The definition of a cause. Lists of other causes are space-separated names."""
 
     name: str = field(kw_only=False)
     meaning: str = field(kw_only=False)
     object: str = "top controller or Pod"
-    """What a hypothesis is about, which is what is to be acted on."""
+    """The kind of object that a hypothesis names and a fix acts on."""
     facts: str = ""
-    """Names of the facts that it may carry besides those of every workload (``facts.py``)."""
+    """Names of the cause's facts, in addition to the common ones in ``facts.py``."""
     values: Mapping[str, str] = field(default_factory=dict)
-    """Of facts that are not clear by their names: what they may say."""
+    """Descriptions of facts whose names are not self-explanatory."""
     explains: str = ""
-    """Causes that are mere effects of it, on the same objects."""
+    """Causes that are symptoms of this one when found on the same objects."""
     brought_by: str = ""
-    """Parts of a pod template whose change can bring it, as the fact ``changed`` names them, or ``any``. A release that
-    came right before is then taken back.
+    """Pod template changes that can introduce this cause: values of the fact ``changed``, or ``any``.
+
+    A recent rollout with such a change is rolled back.
     """
     at_start: bool = False
-    """Only pods that start feel it; those that run already do not."""
+    """Affects only starting pods, not running ones."""
     before_calls: bool = False
-    """It ends a program before it has called anybody."""
+    """Terminates the process before it calls any dependency."""
     at_callers: bool = False
-    """An effect that goes up the calls: who calls what fails ends, does not answer, or is slow itself."""
+    """Can be a symptom of a failing dependency, whose callers crash, hang or slow down."""
     in_chains: bool = False
-    """It can be an effect of the same cause elsewhere: who is waited for may wait for somebody himself."""
+    """Can be a symptom of the same cause further down the dependency chain."""
     by_words: bool = False
-    """It rests on what somebody says: others have seen more."""
+    """Based only on message text, so findings with direct evidence take precedence."""
     inferred: bool = False
-    """Concluded from who is slow or fails: when one place explains all of it, no other is needed."""
+    """Inferred from latency or error patterns. One location that explains all symptoms is sufficient."""
     used_up: bool = False
-    """Something is used up that was enough before: what changed last at its user may be why."""
+    """A previously sufficient resource is exhausted, so the consumer's latest change is a suspect."""
     next_steps: tuple[str, ...] = ()
-    """What to do, with references as in the advice. Shown is the first whose facts are known, else the advice."""
+    """Next-step templates. The first whose facts are all known is shown, falling back to the advice."""
     advice: Advice
     avoid: str = ""
-    """What people may try, and makes it worse or does not help, with references. Left out where one is not known."""
+    """Template for a tempting action that is harmful or useless. Omitted if a referenced fact is unknown."""
     avoid_unless: tuple[str, ...] = ()
-    """With these, that is told beside a remedy of its own as well, unless the remedy has one of the words."""
+    """If set, ``avoid`` is also shown with a specific remedy, unless the remedy contains one of these strings."""
     without_alert: str = ""
-    """Why no alert of the chart's ``rules/workloads.yaml`` names it in ``causes``; empty: one does."""
+    """Why no alert in the chart's ``rules/workloads.yaml`` lists this cause. Empty if one does."""
 
 
 # Causes that are effects of many others.
-_NOT_ANSWERING = "AppNotAnswering ProbeMisconfigured"
+_PROBE_SYMPTOMS = "AppNotAnswering ProbeMisconfigured"
 _SCALING = "HPAAtMaximum HPACannotScale"
-_ENDS = f"CrashLoop JobFailed CronJobFailing {_SCALING} {_NOT_ANSWERING}"
-_UNREACHED = "DependencySlow DependencyDown AppNotAnswering CrashLoop"
-_OF_NODES = "DependencyDown UnschedulableTaint CrashLoop AppNotAnswering"
-_OF_DEAD_NODES = f"{_OF_NODES} NodeCordoned VolumeMountFailed"  # nobody detaches their volumes
-# Of a store that answers, though not as it should: it was reached, so its address is right.
-_OF_STORES = f"{_ENDS} CrashAfterRollout DependencyDown DependencyAddressWrong"
-# What a revision brings that is not wanted any more.
-_OF_REVISIONS = (
-    f"{_ENDS} ImageNotFound ImagePullUnauthorized ConfigMissing BadCommand CrashAfterRollout VolumeMountFailed "
+_WORKLOAD_SYMPTOMS = f"CrashLoop JobFailed CronJobFailing {_SCALING} {_PROBE_SYMPTOMS}"
+_CALLER_SYMPTOMS = "DependencySlow DependencyDown AppNotAnswering CrashLoop"
+_NODE_SYMPTOMS = "DependencyDown UnschedulableTaint CrashLoop AppNotAnswering"
+_DEAD_NODE_SYMPTOMS = f"{_NODE_SYMPTOMS} NodeCordoned VolumeMountFailed"  # volumes stay attached to a dead node
+# Symptoms of a data store that returns errors. It was reachable, so its address is correct.
+_DATABASE_SYMPTOMS = f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout DependencyDown DependencyAddressWrong"
+# Symptoms of an obsolete revision.
+_REVISION_SYMPTOMS = (
+    f"{_WORKLOAD_SYMPTOMS} ImageNotFound ImagePullUnauthorized ConfigMissing BadCommand CrashAfterRollout "
+    "VolumeMountFailed "
     "MemoryLimitTooLow"
 )
 
-_OF_SERVICES = "ServiceSelectsNothing GatewayMisrouted"
+_SERVICE_SYMPTOMS = "ServiceSelectsNothing GatewayMisrouted"
 
-# What does not help against several causes.
-_NO_NEW_PODS = "deleting pods that still run: new ones are refused"
-_NO_ROOM = "deleting pods that still run: new ones find no node either"
-_SAME_IMAGE = "a restart: new pods ask for the same image"
-_LOST_NODE = "deleting its pods by force: they may still run there, and write"
-_FULL_NODE = "higher limits: the node has no more to give"
+# Shared warnings about actions to avoid.
+_NO_NEW_PODS = "deleting running pods: their replacements would be rejected"
+_NO_CAPACITY = "deleting running pods: their replacements could not be scheduled"
+_SAME_IMAGE = "a restart: new pods pull the same image"
+_LOST_NODE = "force-deleting the node's pods: they may still be running and writing data"
+_FULL_NODE = "higher limits: the node has no spare capacity"
 
-# Who mends what does not belong to a workload.
-_PLATFORM = "whoever runs the cluster"
-_STORE = "whoever runs ${facts.dependency}"
+# Responsible parties for causes outside the workload.
+_PLATFORM = "the cluster administrators"
+_DEPENDENCY_OWNERS = "the owners of ${facts.dependency}"
 
-# Advice, or its reason, that several causes share.
-_WHY_ROOM = "Room in the cluster, and where a workload may run, are decisions of people."
-_WHY_JOBS = "Running a Job twice can do harm that only its owners can judge."
-_WHY_SERVICES = "The Service and its pods do not fit together; which of the two is right, people know."
+# Shared advice and escalation reasons.
+_CAPACITY_REASON = "Cluster capacity and workload placement require a manual decision."
+_JOB_REASON = "Only a Job's owners can judge whether it is safe to rerun."
+_SERVICE_REASON = "The Service and its pods do not match, and their owners must decide which to change."
 _ADMISSION = Advice(
     "admission",
-    "What may run in a namespace is agreed between people.",
-    "The API server refuses pods of ${object.kind} ${object.name}; its words stand in the evidence. "
-    "Create what is missing, or change the template to what is allowed: kubectl describe replicaset -n "
-    "${object.namespace}",
+    "Admission rules are never changed automatically.",
+    "The API server rejects pods of ${object.kind} ${object.name}; the error is in the evidence. Create the missing "
+    "object, or make the pod template comply: kubectl describe replicaset -n ${object.namespace}",
     who=_PLATFORM,
 )
 _AUTOSCALER = Advice(
     "autoscaler",
-    "An autoscaler or a drain that cannot work needs its owner.",
-    "${object.kind} ${object.name} cannot do its work; the evidence says why. Look at it: kubectl "
+    "A broken autoscaler or blocked drain must be fixed by its owner.",
+    "${object.kind} ${object.name} is blocking scaling or eviction; see the evidence. Check its status: kubectl "
     "describe -n ${object.namespace} ${object.kind} ${object.name}",
 )
 _CRASH = Advice(
     "crash",
-    "The application exits by itself and no rollback explains or mends it.",
+    "The application crashes, and a rollback does not apply or did not help.",
     "Container ${facts.container} of ${object.kind} ${object.name} keeps exiting (code "
-    "${facts.exitCode}). Read its last words: kubectl logs -n ${object.namespace} ${facts.pod} -c "
+    "${facts.exitCode}). Read the crash log: kubectl logs -n ${object.namespace} ${facts.pod} -c "
     "${facts.container} --previous",
 )
 _DATABASE = Advice(
     "database",
-    "Data is never touched by a machine.",
-    "${object.kind} ${object.name}: the trouble lies with the data store ${facts.dependency}. Ask "
-    "whoever runs it; its own words stand in the evidence.",
-    who=_STORE,
+    "Data is never modified automatically.",
+    "${object.kind} ${object.name}: the problem is in the data store ${facts.dependency}. Contact the data store's "
+    "owners; its error is in the evidence.",
+    who=_DEPENDENCY_OWNERS,
 )
 _FORBIDDEN = Advice(
     "forbidden",
-    "Rights are granted by people.",
-    "${object.kind} ${object.name}: access is refused, and the evidence says by what. Grant the right, "
-    "renew the certificate or open the policy, if that is what you want.",
+    "Permissions are never granted automatically.",
+    "${object.kind} ${object.name}: access is denied; see the evidence. If access is intended, grant the "
+    "permission, renew the certificate or update the policy.",
 )
 _IMAGE = Advice(
     "image",
-    "No earlier revision can be shown to work, or going back did not help; the registry, its credentials"
-    " or the name are for people.",
+    "No earlier revision is known to work, or a rollback did not help. The registry, credentials or image name need "
+    "a manual fix.",
     "Image ${facts.image} of ${object.kind} ${object.name} cannot be pulled. Check that name and tag "
-    "exist, that imagePullSecrets are valid, and that the registry answers from the nodes.",
+    "exist, that imagePullSecrets are valid, and that the registry is reachable from the nodes.",
 )
 _MEMORY = Advice(
     "memory",
-    "Beyond the bounds of the policy, or a leak that a restart did not contain.",
-    "Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit "
-    "${facts.memoryLimit}). Find what grows; where nothing does, "
-    "raise the limit.",
+    "The required memory exceeds the policy's limit, or a restart did not contain a leak.",
+    "Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit ${facts.memoryLimit}). "
+    "Check for a memory leak; if there is none, raise the limit.",
 )
 _NODE_COMPONENT = Advice(
     "node-component",
-    "Services of a node or of the control plane are restarted by those who run the machines.",
-    "A component on node ${object.name} does not work: ${facts.reason}. Log in and look: systemctl "
-    "status and journalctl of kubelet, the container runtime, or the static pods.",
+    "Node and control plane services must be restarted by a cluster administrator.",
+    "A component on node ${object.name} is failing: ${facts.reason}. On the node, check the kubelet, the container "
+    "runtime and the static pods with systemctl status and journalctl.",
     who=_PLATFORM,
 )
 _ROUTING = Advice(
     "routing",
-    "Addresses, names and routes are the configuration of their owners.",
-    "Requests do not arrive where they should, because of ${object.kind} ${object.name}. Correct the "
+    "Addresses, DNS names and routes must be corrected by their owners.",
+    "Requests are misrouted because of ${object.kind} ${object.name}. Correct the "
     "address, the route or the name that the evidence cites.",
 )
 _SATURATION = Advice(
     "saturation",
-    "Where load, delay or loss come from is for people to decide.",
-    "${object.kind} ${object.name} is slow or saturated; the evidence shows which series moved first and"
-    " how far. Find the load or the fault behind it.",
+    "The source of the load, latency or packet loss needs manual investigation.",
+    "${object.kind} ${object.name} is slow or saturated; the evidence shows which metrics changed first and by how "
+    "much. Find the source of the load or the underlying fault.",
 )
-_SICK_NODE = Advice(
+_UNHEALTHY_NODE = Advice(
     "sick-node",
-    "Nodes are machines; beyond cordoning, people decide.",
-    "Node ${object.name} is sick: ${facts.reason}. Look at its kubelet and machine: kubectl describe "
-    "node ${object.name}",
+    "Repairing a node requires a cluster administrator.",
+    "Node ${object.name} is unhealthy: ${facts.reason}. Check its kubelet and host: kubectl describe node "
+    "${object.name}",
     who=_PLATFORM,
 )
 _START_UP = Advice(
     "start-up",
     "Volumes, sandboxes and ports are set up by the platform.",
-    "${object.kind} ${object.name} cannot start or use what it mounts (container ${facts.container}). "
-    "Look at the events: kubectl describe pod -n ${object.namespace} ${facts.pod}",
+    "${object.kind} ${object.name} cannot start or use its volumes (container ${facts.container}). "
+    "Check the events: kubectl describe pod -n ${object.namespace} ${facts.pod}",
     who=_PLATFORM,
 )
 
@@ -194,19 +197,19 @@ class Cause(enum.StrEnum):
     # Admission: the API server refuses an object before it is stored.
     QUOTA_EXCEEDED = Record(
         "QuotaExceeded",
-        "A ResourceQuota has no room for what is to be created.",
+        "Creating the object would exceed a ResourceQuota.",
         object="the ResourceQuota, or the top controller",
         facts="quota resource requested used hard remedy",
         values={"resource": "as in the quota: limits.cpu, pods, count/services, ..."},
-        explains=f"{_ENDS} UnschedulableVolume DependencyDown DNSResolutionFailure DependencyAddressWrong",
+        explains=f"{_WORKLOAD_SYMPTOMS} UnschedulableVolume DependencyDown DNSResolutionFailure DependencyAddressWrong",
         at_start=True,
         brought_by="any",
         advice=Advice(
             "quota",
-            "Quotas are agreements between people.",
-            "ResourceQuota ${facts.quota} in ${incident.namespace} has no room: ${facts.resource} used "
-            "${facts.used} of ${facts.hard}, ${facts.requested} more requested. Raise the quota, or free some.",
-            who="whoever sets the quotas of namespace ${object.namespace}",
+            "Quotas are never changed automatically.",
+            "ResourceQuota ${facts.quota} in ${incident.namespace} is exhausted: ${facts.resource} used "
+            "${facts.used} of ${facts.hard}, ${facts.requested} more requested. Raise the quota, or reduce usage.",
+            who="the quota administrators of namespace ${object.namespace}",
         ),
         avoid=_NO_NEW_PODS,
     )
@@ -215,7 +218,7 @@ class Cause(enum.StrEnum):
         "The ServiceAccount that the pod template names does not exist.",
         object="top controller",
         facts="serviceAccount",
-        explains=f"{_ENDS} DependencyDown",
+        explains=f"{_WORKLOAD_SYMPTOMS} DependencyDown",
         at_start=True,
         next_steps=("Create it: kubectl create serviceaccount ${facts.serviceAccount} -n ${object.namespace}",),
         brought_by="any",
@@ -224,25 +227,28 @@ class Cause(enum.StrEnum):
     )
     POD_SECURITY_REFUSED = Record(
         "PodSecurityRefused",
-        "Pod Security admission (or a policy engine) forbids what the pod template asks for.",
+        "Pod Security admission or a policy engine rejects the pod template.",
         object="top controller",
         facts="policy violation remedy",
-        explains=f"{_ENDS} BadCommand CrashAfterRollout",
+        explains=f"{_WORKLOAD_SYMPTOMS} BadCommand CrashAfterRollout",
         at_start=True,
         brought_by="any",
         next_steps=(
-            "Change the securityContext and the volumes of its template as the refusal says, so that it meets "
-            "${facts.policy}; or agree on another level for the namespace.",
+            "Change the pod template's securityContext and volumes to meet ${facts.policy}; or agree on a different "
+            "Pod Security level for the namespace.",
         ),
         advice=_ADMISSION,
         avoid=_NO_NEW_PODS,
     )
     ADMISSION_REFUSED = Record(
         "AdmissionRefused",
-        "A webhook, a policy or a LimitRange refuses the object, or the webhook does not answer.",
-        object="top controller; of a webhook that fails, its workload or its configuration",
+        "A webhook, policy or LimitRange rejects the object, or the webhook is unavailable.",
+        object="top controller, or the failing webhook's workload or configuration",
         facts="webhook reason remedy",
-        explains=f"{_ENDS} {_OF_NODES} NetworkPluginDown KubeProxyDown NodeNotReady DNSResolutionFailure RolloutStuck",
+        explains=(
+            f"{_WORKLOAD_SYMPTOMS} {_NODE_SYMPTOMS} NetworkPluginDown KubeProxyDown NodeNotReady "
+            "DNSResolutionFailure RolloutStuck"
+        ),
         at_start=True,
         brought_by="any",
         advice=_ADMISSION,
@@ -254,9 +260,9 @@ class Cause(enum.StrEnum):
         "The namespace is being deleted, so nothing can be created in it.",
         object="the Namespace",
         facts="reason remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         advice=_ADMISSION,
-        avoid="taking its finalizers away by hand: what they clean up stays behind",
+        avoid="removing its finalizers manually: the resources that they clean up would be orphaned",
     )
 
     # Scheduling: the pod is stored, no node is found.
@@ -264,33 +270,33 @@ class Cause(enum.StrEnum):
         "UnschedulableResources",
         "No node has as much free CPU, memory or other resources as the pod requests.",
         facts="resource requested reason remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         at_start=True,
         brought_by="resources",
         advice=Advice(
             "no-room",
-            _WHY_ROOM,
-            "No node has room for the pods of ${object.kind} ${object.name}: ${facts.requested} of "
+            _CAPACITY_REASON,
+            "No node has capacity for the pods of ${object.kind} ${object.name}: ${facts.requested} of "
             "${facts.resource} requested. Add nodes, or lower the request.",
             who=_PLATFORM,
         ),
-        avoid=_NO_ROOM,
+        avoid=_NO_CAPACITY,
     )
     UNSCHEDULABLE_TAINT = Record(
         "UnschedulableTaint",
-        "Every node with room has a taint that the pod does not tolerate.",
+        "Every node with capacity has a taint that the pod does not tolerate.",
         facts="taint reason remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         at_start=True,
         brought_by="placement",
         advice=Advice(
             "taint",
-            _WHY_ROOM,
-            "Every node with room repels the pods of ${object.kind} ${object.name} (taint ${facts.taint}). "
+            _CAPACITY_REASON,
+            "Every node with capacity excludes the pods of ${object.kind} ${object.name} (taint ${facts.taint}). "
             "Tolerate it, remove it, or add nodes.",
             who=_PLATFORM,
         ),
-        avoid=_NO_ROOM,
+        avoid=_NO_CAPACITY,
     )
     UNSCHEDULABLE_AFFINITY = Record(
         "UnschedulableAffinity",
@@ -300,35 +306,35 @@ class Cause(enum.StrEnum):
             "constraint": "nodeSelector, nodeAffinity, podAffinity, podAntiAffinity, "
             "topologySpreadConstraints, hostPort"
         },
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         at_start=True,
         brought_by="placement ports",
         advice=Advice(
             "affinity",
-            _WHY_ROOM,
-            "No node satisfies ${facts.constraint} of ${object.kind} ${object.name}. Loosen it, or label or add nodes.",
+            _CAPACITY_REASON,
+            "No node satisfies ${facts.constraint} of ${object.kind} ${object.name}. Relax it, or label or add nodes.",
         ),
-        avoid=_NO_ROOM,
+        avoid=_NO_CAPACITY,
     )
     UNSCHEDULABLE_VOLUME = Record(
         "UnschedulableVolume",
         "No node that may run the pod can attach its volume, or its claim has none yet.",
         facts="claim reason remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         at_start=True,
         brought_by="volumes",
         advice=Advice(
             "unschedulable-volume",
-            _WHY_ROOM,
-            "Pods of ${object.kind} ${object.name} wait for claim ${facts.claim}, whose volume no node with room"
-            " can attach. Look at it: kubectl describe pvc -n ${object.namespace} ${facts.claim}",
+            _CAPACITY_REASON,
+            "Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}, whose volume no available "
+            "node can attach. Check the claim: kubectl describe pvc -n ${object.namespace} ${facts.claim}",
             who=_PLATFORM,
         ),
-        avoid="deleting the claim: its data may go with it",
+        avoid="deleting the claim: its data may be lost",
     )
     VOLUME_CLAIM_PENDING = Record(
         "VolumeClaimPending",
-        "A PersistentVolumeClaim gets no volume.",
+        "A PersistentVolumeClaim cannot be bound to a volume.",
         object="the claim",
         facts="claim storageClass reason volume dependent remedy",
         values={
@@ -339,9 +345,9 @@ class Cause(enum.StrEnum):
         explains="UnschedulableVolume",
         advice=Advice(
             "pending-claim",
-            "Storage classes and their provisioners are set up by people.",
+            "StorageClasses and provisioners are managed by cluster administrators.",
             "PersistentVolumeClaim ${object.name} gets no volume from storage class ${facts.storageClass}: "
-            "${facts.reason}. Look at the class and its provisioner.",
+            "${facts.reason}. Check the StorageClass and its provisioner.",
             who=_PLATFORM,
         ),
         avoid="replacing its pods: they wait for the same claim",
@@ -349,17 +355,17 @@ class Cause(enum.StrEnum):
     )
     NODE_CORDONED = Record(
         "NodeCordoned",
-        "Pods wait because the node that could take them is cordoned.",
+        "Pods are pending because the node that could run them is cordoned.",
         object="the Node",
         facts="node dependent",
         advice=Advice(
             "cordoned-node",
-            "Somebody cordoned the node for a reason that only people know.",
-            "Pods wait while node ${object.name} is cordoned. Ask whoever cordoned it, then: kubectl uncordon "
-            "${object.name}",
+            "The node may have been cordoned on purpose.",
+            "Pods are pending because node ${object.name} is cordoned. Confirm that the cordon is no longer needed, "
+            "then run: kubectl uncordon ${object.name}",
             who=_PLATFORM,
         ),
-        avoid="draining it as well: what still runs there would wait too",
+        avoid="draining the node: its remaining pods would become pending too",
     )
 
     # Start-up: the pod has a node, its containers do not start.
@@ -367,7 +373,7 @@ class Cause(enum.StrEnum):
         "ImageNotFound",
         "The registry has no image of this name and tag.",
         facts="image previousImage reason remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         at_start=True,
         next_steps=("Push ${facts.image}, or correct its name.",),
         brought_by="any",
@@ -376,9 +382,9 @@ class Cause(enum.StrEnum):
     )
     IMAGE_PULL_UNAUTHORIZED = Record(
         "ImagePullUnauthorized",
-        "The registry, or a policy of the node, does not let it pull the image.",
+        "The registry or a node policy denies the image pull.",
         facts="image previousImage reason remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         at_start=True,
         next_steps=("Correct the imagePullSecrets of ${object.kind} ${object.name}.",),
         brought_by="any",
@@ -387,43 +393,43 @@ class Cause(enum.StrEnum):
     )
     IMAGE_REGISTRY_UNREACHABLE = Record(
         "ImageRegistryUnreachable",
-        "The node cannot reach the registry, or is refused for too many requests.",
+        "The node cannot reach the registry, or is rate-limited.",
         facts="image previousImage problem reason remedy",
         values={"problem": "DNS, TLS, RateLimit, Network"},
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         at_start=True,
         brought_by="any",
         advice=_IMAGE,
-        avoid="replacing its pods: each new attempt asks the same registry",
+        avoid="replacing its pods: they pull from the same registry",
     )
     CONFIG_MISSING = Record(
         "ConfigMissing",
-        "A ConfigMap, a Secret or a key of one that the pod refers to does not exist, or its program lacks a setting.",
+        "A referenced ConfigMap, Secret or key does not exist, or the application is missing a setting.",
         facts="configMap secret key remedy",
-        explains=f"{_ENDS} CrashAfterRollout",
+        explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout",
         at_start=True,
         before_calls=True,
         next_steps=(
-            "Add ${facts.key} to ConfigMap ${facts.configMap}, or correct the name that ${object.name} asks for.",
+            "Add ${facts.key} to ConfigMap ${facts.configMap}, or correct the name that ${object.name} references.",
             "Create ConfigMap ${facts.configMap}, or correct the reference.",
-            "Add ${facts.key} to Secret ${facts.secret}, or correct the name that ${object.name} asks for.",
+            "Add ${facts.key} to Secret ${facts.secret}, or correct the name that ${object.name} references.",
             "Create Secret ${facts.secret}, or correct the reference.",
         ),
         brought_by="any",
         advice=Advice(
             "missing-config",
-            "What a ConfigMap or Secret should hold is not for a machine to guess.",
+            "The content of a missing ConfigMap or Secret cannot be inferred.",
             "${object.kind} ${object.name} lacks a setting, or a ConfigMap, a Secret or a key that it refers to."
             " Create it, or correct the reference: kubectl describe pod -n ${object.namespace} ${facts.pod}",
         ),
-        avoid="a restart: new pods ask for the same",
+        avoid="a restart: new pods need the same configuration",
         by_words=True,
     )
     VOLUME_MOUNT_FAILED = Record(
         "VolumeMountFailed",
         "A volume cannot be attached or mounted.",
         facts="volume claim reason remedy",
-        explains=f"{_ENDS} BadCommand CrashAfterRollout",
+        explains=f"{_WORKLOAD_SYMPTOMS} BadCommand CrashAfterRollout",
         at_start=True,
         brought_by="any",
         advice=_START_UP,
@@ -433,15 +439,15 @@ class Cause(enum.StrEnum):
         "PodSandboxFailed",
         "The network or the sandbox of the pod cannot be set up (CNI, runtime class, IP addresses used up).",
         facts="node reason problem remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         advice=_START_UP,
-        avoid="a search in the program: it has not even started",
+        avoid="debugging the application: it has not started yet",
     )
     BAD_COMMAND = Record(
         "BadCommand",
         "The container's command cannot be started (exit 126 or 127, or the runtime refuses it).",
         facts="exitCode changed remedy",
-        explains=f"{_ENDS} CrashAfterRollout",
+        explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout",
         at_start=True,
         before_calls=True,
         brought_by="any",
@@ -452,10 +458,10 @@ class Cause(enum.StrEnum):
     # Running: containers exit or misbehave.
     CRASH_AFTER_ROLLOUT = Record(
         "CrashAfterRollout",
-        "The containers of the newest revision exit, or answer requests with errors; those before did not.",
+        "Containers of the latest revision exit or return errors, unlike those of the previous revision.",
         object="top controller",
         facts="exitCode changed remedy",
-        explains=f"{_ENDS} NetworkLatency CPUSaturated DependencySlow",
+        explains=f"{_WORKLOAD_SYMPTOMS} NetworkLatency CPUSaturated DependencySlow",
         at_start=True,
         brought_by="any",
         advice=_CRASH,
@@ -466,10 +472,12 @@ class Cause(enum.StrEnum):
         "Containers keep exiting and no rollout explains it.",
         facts="exitCode remedy damagedFiles",
         values={
-            "damagedFiles": "the folder of an emptyDir with a lock, without room, or with damaged files while other "
-            "pods of the Deployment are well; `none` where its log does not tell of any"
+            "damagedFiles": (
+                "the emptyDir directory that is locked, full or corrupt while the Deployment's other pods are "
+                "healthy; `none` if the log shows no such problem"
+            )
         },
-        explains=f"{_NOT_ANSWERING} {_SCALING}",
+        explains=f"{_PROBE_SYMPTOMS} {_SCALING}",
         at_callers=True,
         advice=_CRASH,
         avoid="a rollback: no rollout explains it",
@@ -477,24 +485,25 @@ class Cause(enum.StrEnum):
     )
     CONFIGURATION_CHANGED = Record(
         "ConfigurationChanged",
-        "Its pods or their requests fail since somebody edited a ConfigMap or a Secret that they read.",
+        "Pods or their requests have been failing since an edit to a ConfigMap or Secret that they read.",
         object="top controller",
         facts="changedBy changedKeys remedy",
-        explains=f"{_ENDS} BadCommand MemoryLimitTooLow",
-        next_steps=("Look at what ${facts.changedBy} changed in ConfigMap ${facts.changedConfigMap}, and revert it.",),
+        explains=f"{_WORKLOAD_SYMPTOMS} BadCommand MemoryLimitTooLow",
+        next_steps=("Review what ${facts.changedBy} changed in ConfigMap ${facts.changedConfigMap}, and revert it.",),
         advice=Advice(
             "changed-configuration",
-            "Only what was applied before, or what two journals remember, can be brought back by a machine.",
-            "${object.kind} ${object.name} fails since ${facts.changedBy} edited ConfigMap ${facts.changedConfigMap} "
-            "(${facts.changedKeys}). Apply it again from where it is kept, and restart the pods.",
+            "An automatic revert needs the last applied configuration, or matching entries in both change journals.",
+            "${object.kind} ${object.name} has been failing since ${facts.changedBy} edited ConfigMap "
+            "${facts.changedConfigMap} (${facts.changedKeys}). Reapply the ConfigMap from its source, and restart "
+            "the pods.",
         ),
-        avoid="a rollback of the workload: every revision reads what was edited",
+        avoid="a rollback of the workload: every revision reads the edited configuration",
         avoid_unless=("roll it back", "rollout undo"),
-        without_alert="its pods crash or do not get ready: alerts about those find it",
+        without_alert="covered by the alerts on crashing and unready pods",
     )
     ROLLOUT_STUCK = Record(
         "RolloutStuck",
-        "A rollout cannot go on by itself: it waits for a pod of another revision, or is paused, or was given up.",
+        "A rollout is blocked by a pod of another revision, is paused, or has exceeded its deadline.",
         object="top controller",
         facts="reason remedy",
         values={
@@ -502,64 +511,64 @@ class Cause(enum.StrEnum):
             "ReplacedByHand (OnDelete, or a partition), ProgressDeadlineExceeded, ReadinessGatesNotReady (all but the "
             "gate is ready)"
         },
-        explains=_OF_REVISIONS,
+        explains=_REVISION_SYMPTOMS,
         brought_by="any",
         advice=Advice(
             "rollout",
-            "A rollout that waits for something that does not come is taken further by people.",
+            "A blocked rollout needs manual action.",
             "The rollout of ${object.kind} ${object.name} is stuck (${facts.reason}). If it waits for a pod of "
-            "an older revision, delete that pod, and its controller goes on.",
+            "an older revision, delete that pod so that the rollout can continue.",
         ),
-        avoid="a restart: one more rollout waits as well",
+        avoid="a restart: the new rollout would be blocked too",
     )
     WORK_IN_PROGRESS = Record(
         "WorkInProgress",
-        "A container gets on with what it does before it serves: a migration, a recovery, a copy of data.",
-        explains=f"{_ENDS} RolloutStuck MemoryLimitTooLow DependencyDown DependencySlow",
+        "A container is making progress on startup work, such as a migration, recovery or data copy.",
+        explains=f"{_WORKLOAD_SYMPTOMS} RolloutStuck MemoryLimitTooLow DependencyDown DependencySlow",
         at_callers=True,
         advice=Advice(
             "work-in-progress",
-            "Who ends it in the middle has it begin anew, or leaves half of its work.",
-            "Container ${facts.container} of ${object.kind} ${object.name} is still at work, and gets on. Let it "
-            "finish, and watch it: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} -f",
+            "Interrupting startup work would restart it or leave it incomplete.",
+            "Container ${facts.container} of ${object.kind} ${object.name} is making progress on startup work. Let it "
+            "finish, and follow its log: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} -f",
         ),
-        avoid="a restart, a rollback or deleting its pod: it begins anew, or leaves half of its work",
-        without_alert="an alert tells that it does not serve yet, and not that it gets on",
+        avoid="a restart, a rollback or deleting its pod: the work would start over or be left incomplete",
+        without_alert="alerts can show that a pod is not ready, but not that it is making progress",
     )
     MEMORY_LIMIT_TOO_LOW = Record(
         "MemoryLimitTooLow",
         "Containers are killed at their memory limit; they need more.",
         object="top controller or Pod, or the VerticalPodAutoscaler that sets its limit",
         facts="memoryLimit suggestedMemoryLimit peakMemory remedy",
-        # Who has little room frees memory all the time, which takes processors and lets others wait.
-        explains=f"{_ENDS} CPUSaturated CPUThrottled NetworkLatency CrashAfterRollout",
+        # Constant garbage collection near the limit consumes CPU and adds latency.
+        explains=f"{_WORKLOAD_SYMPTOMS} CPUSaturated CPUThrottled NetworkLatency CrashAfterRollout",
         used_up=True,
         next_steps=(
             "Raise its memory limit: kubectl set resources ${object.kind}/${object.name} -n ${object.namespace} "
             "-c ${facts.container} --limits=memory=${facts.suggestedMemoryLimit}",
-            "Raise its memory limit, or find what uses so much.",
+            "Raise its memory limit, or find what consumes the memory.",
         ),
         brought_by="image resources env config command args",
         advice=_MEMORY,
-        avoid="a restart alone: it needs as much again",
+        avoid="a restart alone: the container would need the same amount of memory",
     )
     MEMORY_LEAK = Record(
         "MemoryLeak",
-        "The use of memory grows until the container is killed.",
+        "Memory usage grows until the container is killed.",
         facts="memoryLimit suggestedMemoryLimit peakMemory growthPerHour remedy",
-        explains=f"{_ENDS} MemoryLimitTooLow CPUSaturated NetworkLatency",
+        explains=f"{_WORKLOAD_SYMPTOMS} MemoryLimitTooLow CPUSaturated NetworkLatency",
         used_up=True,
         next_steps=(
-            "Restart it to gain time, then find what grows, and limit it: kubectl rollout restart "
+            "Restart it as a temporary fix, then find the leak: kubectl rollout restart "
             "${object.kind}/${object.name} -n ${object.namespace}",
         ),
         brought_by="image env config command args",
         advice=_MEMORY,
-        avoid="a higher limit alone: it is reached later, that is all",
+        avoid="a higher limit alone: it only delays the next OOM kill",
     )
     PROBE_MISCONFIGURED = Record(
         "ProbeMisconfigured",
-        "The probe asks the wrong thing, or too impatiently; the application itself works.",
+        "The probe has the wrong endpoint or timing; the application itself works.",
         facts="probe port problem remedy",
         values={"problem": "Port, Timing, Protocol (HTTP to gRPC, HTTP to HTTPS), Path"},
         explains="CrashLoop CrashAfterRollout AppNotAnswering",
@@ -568,55 +577,54 @@ class Cause(enum.StrEnum):
         brought_by="any",
         advice=Advice(
             "probe",
-            "What the probe should ask needs knowledge of the application.",
+            "Correcting a probe requires knowledge of the application.",
             "The ${facts.probe} probe of container ${facts.container} of ${object.kind} ${object.name} is wrong "
-            "(${facts.problem}, port ${facts.port}), the application works. Correct the probe.",
+            "(${facts.problem}, port ${facts.port}), but the application works. Correct the probe.",
         ),
-        avoid="more memory, or a search in the program: it works",
+        avoid="adding memory or debugging the application: it is working",
     )
     APP_NOT_ANSWERING = Record(
         "AppNotAnswering",
-        "The probe is right; the application does not answer.",
+        "The probe is correct, but the application does not respond.",
         facts="probe port remedy",
         explains=_SCALING,
         at_callers=True,
         next_steps=(
-            "See what it waits for, and mend that: kubectl logs -n ${object.namespace} ${facts.pod} -c "
+            "Check the log for what is blocking the application: kubectl logs -n ${object.namespace} ${facts.pod} -c "
             "${facts.container}",
         ),
         advice=Advice(
             "not-answering",
-            "Replacing pods was not possible or did not help; what the application waits for is in the application.",
-            "Container ${facts.container} of ${object.kind} ${object.name} runs and does not answer on port "
-            "${facts.port}. See what it waits for; a silent log points to a deadlock: kubectl logs -n "
+            "Replacing pods was not possible or did not help, so the application needs investigation.",
+            "Container ${facts.container} of ${object.kind} ${object.name} is not responding on port "
+            "${facts.port}. Find what blocks it; a silent log points to a deadlock: kubectl logs -n "
             "${object.namespace} ${facts.pod} -c ${facts.container}",
         ),
         brought_by="any",
-        avoid="a laxer probe: requests would go to who does not answer",
+        avoid="relaxing the probe: requests would be sent to unresponsive pods",
         by_words=True,
     )
     APPLICATION_ERROR = Record(
         "ApplicationError",
-        "The application runs, and says itself what keeps it from its work.",
+        "The application is running but logs an error that prevents it from working.",
         object="top controller or Pod, or the custom resource that disturbs it",
         facts="remedy",
-        explains=f"{_ENDS} DependencyDown DependencySlow MessageQueueBacklog",
+        explains=f"{_WORKLOAD_SYMPTOMS} DependencyDown DependencySlow MessageQueueBacklog",
         brought_by="command args env config",
         advice=Advice(
             "application-error",
-            "What an application needs is known to those who run it.",
-            "${object.kind} ${object.name} runs, but does not do its work; its own words stand in the evidence. Mend "
-            "what they name.",
+            "Application errors must be fixed by the application's owners.",
+            "${object.kind} ${object.name} is running but reports errors. Fix the error cited in the evidence.",
         ),
-        avoid="a restart alone: new pods say the same",
+        avoid="a restart alone: new pods would hit the same error",
         without_alert="its pods may be ready: only its own metrics, or those of its callers, show it",
         by_words=True,
     )
     PORT_CONFLICT = Record(
         "PortConflict",
-        "Two containers of a pod, or two pods on a host network, want the same port.",
+        "Two containers of a pod, or two pods on a host network, bind the same port.",
         facts="port otherContainer remedy",
-        explains=f"{_ENDS} CrashAfterRollout ServiceWrongPort DependencyDown",
+        explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout ServiceWrongPort DependencyDown",
         at_start=True,
         before_calls=True,
         next_steps=(
@@ -626,13 +634,13 @@ class Cause(enum.StrEnum):
         ),
         brought_by="any",
         advice=_START_UP,
-        avoid="a restart: both want the port again",
+        avoid="a restart: the port conflict would recur",
     )
     VOLUME_PERMISSION_DENIED = Record(
         "VolumePermissionDenied",
         "The process may not read or write a volume that is mounted, or its root file system, which is read-only.",
         facts="path claim remedy",
-        explains=f"{_ENDS} CrashAfterRollout BadCommand DatabaseReadOnly",
+        explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout BadCommand DatabaseReadOnly",
         at_start=True,
         before_calls=True,
         next_steps=("Let the container write to ${facts.path}: mount a volume there, or correct its owner (fsGroup).",),
@@ -645,8 +653,8 @@ class Cause(enum.StrEnum):
         "A volume has no space or no inodes left.",
         object="the claim",
         facts="claim usedBy usedPercent capacity storageClass expandable remedy",
-        # A store that cannot write its files takes no writes.
-        explains=f"{_ENDS} CrashAfterRollout DependencyDown DependencySlow DatabaseReadOnly",
+        # A database with a full disk rejects writes.
+        explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout DependencyDown DependencySlow DatabaseReadOnly",
         used_up=True,
         next_steps=(
             "Free space, or expand the claim (spec.resources.requests.storage): kubectl edit pvc ${object.name} -n "
@@ -658,102 +666,103 @@ class Cause(enum.StrEnum):
             "PersistentVolumeClaim ${object.name} is ${facts.usedPercent} % full (${facts.capacity}). Free "
             "space, or expand it (storage class ${facts.storageClass}, expandable: ${facts.expandable}).",
         ),
-        avoid="deleting files of a database by hand, its write-ahead log above all",
+        avoid="deleting database files manually, especially the write-ahead log",
     )
     RESOURCE_LIMIT_REACHED = Record(
         "ResourceLimitReached",
-        "Another limit than those of CPU and memory: open files, threads, connections, local storage, a gateway's own.",
+        "A limit other than CPU or memory was reached: open files, threads, connections, local storage or a gateway "
+        "limit.",
         object="top controller or Pod, the Node, or the Ingress",
         facts="resource limit remedy damagedFiles",
         values={
             "resource": "openFiles, fileWatches, memoryMaps, connections, threads, ephemeralStorage, emptyDir, "
             "headerLength, bodySize, answerTime, requestRate, idleTime"
         },
-        explains=f"{_ENDS} CrashAfterRollout DependencyDown DependencySlow NetworkLatency",
-        without_alert="its pods fail, or are evicted and replaced: alerts about those find it",
+        explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout DependencyDown DependencySlow NetworkLatency",
+        without_alert="covered by the alerts on failing and evicted pods",
         used_up=True,
         brought_by="any",
         advice=Advice(
             "limit",
-            "Whether a limit is too low, or what it limits is never given back, is for people to decide.",
-            "${object.kind} ${object.name} has reached a limit (${facts.resource}). Find what is not given back "
+            "The owners must determine whether the limit is too low or the resource is leaking.",
+            "${object.kind} ${object.name} has reached a limit (${facts.resource}). Check for a leak "
             "(descriptors, threads, files on local storage), or raise the limit.",
         ),
-        avoid="more memory or CPU: this limit is another one",
+        avoid="more memory or CPU: a different limit was reached",
     )
     RBAC_FORBIDDEN = Record(
         "RBACForbidden",
-        "The workload asks the API server for what its ServiceAccount may not do.",
+        "The workload's ServiceAccount lacks an RBAC permission that it needs.",
         facts="serviceAccount verb resource remedy",
-        explains=f"{_ENDS} CrashAfterRollout DNSResolutionFailure",
+        explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout DNSResolutionFailure",
         next_steps=(
-            "If it should, let ServiceAccount ${facts.serviceAccount} ${facts.verb} ${facts.resource} by a Role.",
+            "If the access is intended, add a Role that lets ServiceAccount ${facts.serviceAccount} ${facts.verb} "
+            "${facts.resource}.",
         ),
         brought_by="any",
         advice=_FORBIDDEN,
-        avoid="making it cluster-admin: it lacks a single right",
+        avoid="granting cluster-admin: only one permission is missing",
     )
     SCALED_TO_ZERO = Record(
         "ScaledToZero",
-        "A workload that others call has no replicas, because somebody asked for none.",
+        "A workload that others depend on was scaled to zero replicas.",
         object="top controller",
         facts="missedBy plannedWork",
-        explains=f"{_UNREACHED} {_ENDS} ServiceSelectsNothing",
+        explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} ServiceSelectsNothing",
         advice=Advice(
             "scaled-to-zero",
-            "Somebody asked for no replicas; only people know whether they still want that.",
-            "${object.kind} ${object.name} is scaled to zero. Scale it up if it is wanted: "
+            "The workload may have been scaled to zero on purpose.",
+            "${object.kind} ${object.name} is scaled to zero. Scale it up if it is needed: "
             "kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=1",
         ),
-        avoid="a restart of its callers: nobody is there to answer them",
+        avoid="a restart of its callers: there are no pods to serve them",
     )
     REPLICAS_CHANGED = Record(
         "ReplicasChanged",
-        "Somebody scaled it right before: too few pods are left, or so many that others get no connection.",
+        "Recent scaling left too few pods, or added so many that other clients cannot get a connection.",
         object="top controller",
         facts="replicasBefore missedBy plannedWork",
         explains="AppNotAnswering DependencyDown DependencySlow DatabaseConnectionsExhausted",
-        without_alert="its pods are ready: those who suffer have the alerts",
+        without_alert="the scaled workload is ready; alerts fire for the affected workloads",
         advice=Advice(
             "replicas-changed",
-            "Somebody asked for that many replicas; only people know whether they still want that.",
-            "${facts.missedBy} fails since ${object.kind} ${object.name} was scaled. Unless that is needed, scale it "
+            "The replica count may have been changed on purpose.",
+            "${facts.missedBy} has been failing since ${object.kind} ${object.name} was scaled. Unless that is "
+            "needed, scale it "
             "back: kubectl scale -n ${object.namespace} ${object.kind}/${object.name} "
             "--replicas=${facts.replicasBefore}",
         ),
-        avoid="a restart of ${facts.missedBy}: the number of pods stays",
+        avoid="a restart of ${facts.missedBy}: the replica count would not change",
     )
     REMOVED_BY_CONTROLLER = Record(
         "RemovedByController",
-        "Another controller has deleted it, or evicts its pods again and again, as its own rules say.",
+        "Another controller deleted the workload or repeatedly evicts its pods.",
         object="top controller, which may not exist any more",
         facts="remover reason remedy",
-        values={
-            "remover": "who did it, as its events or logs name it: a janitor, a descheduler, an autoscaler of nodes"
-        },
-        explains=f"{_UNREACHED} {_ENDS} ServiceSelectsNothing GatewayMisrouted DisruptionBlocked",
+        values={"remover": "the controller named in Events or logs, such as a janitor, descheduler or node autoscaler"},
+        explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} ServiceSelectsNothing GatewayMisrouted DisruptionBlocked",
         without_alert="its pods are replaced and ready, or there is nothing left to measure",
         next_steps=(
-            "Change the rule of ${facts.remover} that takes it, or take ${object.name} out of that rule; then deploy "
-            "again what is gone.",
+            "Change the matching rule of ${facts.remover}, or exclude ${object.name} from it; then redeploy "
+            "anything that was deleted.",
         ),
         advice=Advice(
             "removed",
-            "Somebody wrote the rule by which it was removed; only people know whether it was meant for this.",
-            "${object.kind} ${object.name} was removed by ${facts.remover} (${facts.reason}). Take it out of that "
-            "rule, and deploy again what is gone.",
+            "The rule that removed the workload may be intentional.",
+            "${object.kind} ${object.name} was removed by ${facts.remover} (${facts.reason}). Exclude it from that "
+            "controller's rule, and redeploy anything that was deleted.",
         ),
-        avoid="only deploying it again: the same rule takes it once more",
+        avoid="only redeploying it: the same rule would remove it again",
     )
     TARGET_GONE = Record(
         "TargetGone",
-        "What the alert names does not exist any more.",
+        "The object named in the alert no longer exists.",
         object="the target",
         facts="found",
-        without_alert="what is deleted is no outage by itself; whoever misses it has an alert of their own",
+        without_alert="a deletion is not an outage in itself; affected workloads have their own alerts",
         advice=Advice(
             "target-gone",
-            "What does not exist cannot be mended; people know whether it should be there, and under which name.",
+            "A missing object cannot be remediated. Its owners must decide whether it should exist.",
             "${object.kind} ${object.name} ${facts.found}. If it should be there, deploy it again; if not, "
             "correct the alert or request that names it.",
         ),
@@ -762,75 +771,76 @@ class Cause(enum.StrEnum):
     # Routing: pods run, requests do not reach them.
     SERVICE_SELECTS_NOTHING = Record(
         "ServiceSelectsNothing",
-        "No pod has the labels that the Service's selector asks for.",
+        "No pod matches the Service's selector.",
         object="the Service",
         facts="service selector remedy",
-        explains=f"{_UNREACHED} ServiceWrongPort",
+        explains=f"{_CALLER_SYMPTOMS} ServiceWrongPort",
         advice=Advice(
             "service-selector",
-            _WHY_SERVICES,
+            _SERVICE_REASON,
             "Service ${object.name} selects no pod (${facts.selector}). Correct its selector, or the labels of "
             "the pods.",
         ),
-        avoid="a restart of the pods: their labels stay as they are",
+        avoid="a restart of the pods: their labels would not change",
     )
     SERVICE_WRONG_PORT = Record(
         "ServiceWrongPort",
         "The Service's target port is not the one on which its pods listen.",
         object="the Service",
         facts="service port targetPort containerPorts remedy",
-        # Whoever answers at another port may know nobody.
-        explains=f"{_UNREACHED} DatabaseCredentialsInvalid",
+        # A different server on that port may reject the credentials.
+        explains=f"{_CALLER_SYMPTOMS} DatabaseCredentialsInvalid",
         without_alert="the Service has endpoints; only its callers' errors show it",
         advice=Advice(
             "service-port",
-            _WHY_SERVICES,
+            _SERVICE_REASON,
             "Service ${object.name} sends port ${facts.port} to ${facts.targetPort}, but the containers listen "
             "on ${facts.containerPorts}. Correct targetPort, or the containers.",
         ),
-        avoid="a restart of the pods: they listen where they did",
+        avoid="a restart of the pods: they would listen on the same ports",
     )
     SERVICE_PROTOCOL_MISMATCH = Record(
         "ServiceProtocolMismatch",
-        "The Service's port has another transport protocol than the server behind it.",
+        "The Service port and its backend use different transport protocols.",
         object="the Service",
         facts="service port protocol remedy",
-        explains=f"{_UNREACHED} ServiceWrongPort",
+        explains=f"{_CALLER_SYMPTOMS} ServiceWrongPort",
         without_alert="the Service has endpoints; only its callers' errors show it",
         next_steps=(
             "Correct the protocol of port ${facts.port} of Service ${facts.service}: it is ${facts.protocol}.",
         ),
         advice=_ROUTING,
-        avoid="a restart of the pods: the Service stays as it is",
+        avoid="a restart of the pods: the Service would not change",
     )
     DEPENDENCY_ADDRESS_WRONG = Record(
         "DependencyAddressWrong",
-        "The configuration of the caller holds a wrong host or port of a service or a database.",
+        "The caller is configured with the wrong host or port for a service or database.",
         object="the caller's top controller or Pod",
         facts="variable address expected problem protocol linkedPort remedy",
         values={
             "problem": "Host, Port, Service (another one than the variable is named after)",
             "linkedPort": "the number that `variable` is to hold, where Kubernetes sets it for a new Service",
         },
-        explains=f"{_UNREACHED} {_ENDS} CrashAfterRollout ServiceWrongPort DatabaseReadOnly",
+        explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} CrashAfterRollout ServiceWrongPort DatabaseReadOnly",
         next_steps=(
-            "Correct ${facts.variable}: it says ${facts.address}, where ${facts.expected} is expected.",
+            "Correct ${facts.variable}: it is ${facts.address}, but ${facts.expected} is expected.",
             "Correct the address ${facts.address}: ${facts.expected} is expected.",
         ),
         brought_by="command args env config",
         advice=_ROUTING,
-        avoid="a restart of whom it should call: no request arrives there",
+        avoid="a restart of the dependency: the requests never reach it",
     )
     GATEWAY_MISROUTED = Record(
         "GatewayMisrouted",
         "An Ingress, a Route or the configuration of a gateway sends requests to the wrong backend.",
         object="the Ingress, the Route, or the gateway's top controller",
         facts="route backend expected remedy",
-        explains=_UNREACHED,
+        explains=_CALLER_SYMPTOMS,
         without_alert="requests fail: only the gateway's or the mesh's own metrics show it, and those differ",
         next_steps=(
             "Send ${facts.route} to ${facts.expected} instead of ${facts.backend}.",
-            "Correct where ${facts.route} leads: it is ${facts.backend}. If that was there before, restore it.",
+            "Correct the backend for ${facts.route}, currently ${facts.backend}. If that backend was deleted, "
+            "restore it.",
             "Correct the route in its configuration: ${facts.expected} instead of ${facts.backend}.",
         ),
         advice=_ROUTING,
@@ -838,13 +848,13 @@ class Cause(enum.StrEnum):
     )
     DNS_RESOLUTION_FAILURE = Record(
         "DNSResolutionFailure",
-        "A name that a program asks for does not resolve.",
+        "A hostname that the application uses does not resolve.",
         object="the caller's top controller or Pod, or that of the cluster's DNS, else its Service",
         facts="host reason remedy",
-        explains=f"{_UNREACHED} {_ENDS} CrashAfterRollout",
+        explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} CrashAfterRollout",
         brought_by="command args env config network",
         advice=_ROUTING,
-        avoid="a restart of the callers: new pods ask the same servers",
+        avoid="a restart of the callers: new pods query the same DNS servers",
     )
     TLS_CERTIFICATE_INVALID = Record(
         "TLSCertificateInvalid",
@@ -852,11 +862,11 @@ class Cause(enum.StrEnum):
         object="top controller or Pod, or the Ingress",
         facts="host problem remedy",
         values={"problem": "Expired, Name, Authority, Missing (its Secret)"},
-        explains=f"{_UNREACHED} {_ENDS} NetworkLatency PacketLoss",
-        next_steps=("Renew or replace the certificate of ${facts.host}, or correct what its callers trust.",),
+        explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} NetworkLatency PacketLoss",
+        next_steps=("Renew or replace the certificate of ${facts.host}, or correct the clients' trusted CAs.",),
         brought_by="command args env config volumes",
         advice=_FORBIDDEN,
-        avoid="switching off the check of certificates",
+        avoid="disabling certificate verification",
         avoid_unless=("insecure", "verif"),
         by_words=True,
     )
@@ -865,29 +875,29 @@ class Cause(enum.StrEnum):
         "A NetworkPolicy, or a rule of the mesh, does not allow a connection that is needed.",
         object="the NetworkPolicy, or the PeerAuthentication",
         facts="networkPolicy direction dependency dependent remedy",
-        explains=f"{_UNREACHED} {_ENDS} CrashAfterRollout DNSResolutionFailure ControlPlaneDown",
-        next_steps=("If it should pass, let ${facts.dependent} through in NetworkPolicy ${facts.networkPolicy}.",),
+        explains=f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} CrashAfterRollout DNSResolutionFailure ControlPlaneDown",
+        next_steps=("If the traffic is intended, allow ${facts.dependent} in NetworkPolicy ${facts.networkPolicy}.",),
         advice=_FORBIDDEN,
-        avoid="deleting the policy: everything else would pass too",
+        avoid="deleting the policy: all other traffic would be allowed too",
     )
     DEPENDENCY_DOWN = Record(
         "DependencyDown",
-        "Something that the workload calls does not answer.",
+        "A dependency of the workload is unavailable.",
         object="the dependency: its workload, else its Service; else none",
         facts="dependency dependent reason remedy",
         values={
             "reason": "TimedOut, RateLimited, CircuitBreakerOpen, ServerErrors, NotReached, NameNotResolved;"
-            " of a host outside of the cluster, or where a circuit breaker speaks"
+            " set for external hosts and circuit breaker errors"
         },
-        explains=f"{_ENDS} CrashAfterRollout CPUThrottled NetworkLatency",
+        explains=f"{_WORKLOAD_SYMPTOMS} CrashAfterRollout CPUThrottled NetworkLatency",
         in_chains=True,
-        next_steps=("Mend ${facts.dependency} first; ${facts.dependent} waits for it.",),
+        next_steps=("Fix ${facts.dependency} first; ${facts.dependent} depends on it.",),
         advice=Advice(
             "dependency",
-            "The cause is elsewhere; an Incident of its own is about that object.",
-            "${facts.dependent} gets no answer from ${facts.dependency}, or errors. Mend ${facts.dependency} "
+            "The cause is in a dependency, which has its own Incident.",
+            "${facts.dependent} gets errors or no response from ${facts.dependency}. Fix ${facts.dependency} "
             "first; restarting ${facts.dependent} would not help.",
-            who=_STORE,
+            who=_DEPENDENCY_OWNERS,
         ),
         avoid="a restart of ${facts.dependent}: it waits for ${facts.dependency}",
     )
@@ -896,71 +906,75 @@ class Cause(enum.StrEnum):
         "A mesh or a chaos tool delays or aborts requests on purpose.",
         object="the rule, or the top controller",
         facts="rule fault",
-        explains=f"{_UNREACHED} {_NOT_ANSWERING} NetworkLatency PacketLoss",
-        without_alert="shows as latency or errors, of which only the application's own metrics show",
-        next_steps=("Delete the rule that injects them, unless somebody is testing.",),
+        explains=f"{_CALLER_SYMPTOMS} {_PROBE_SYMPTOMS} NetworkLatency PacketLoss",
+        without_alert="the resulting latency and errors appear only in the application's own metrics",
+        next_steps=("Delete the fault injection rule, unless a test is in progress.",),
         advice=_ROUTING,
-        avoid="a restart or more replicas: the rule is for them too",
+        avoid="a restart or more replicas: the rule also applies to new pods",
     )
 
     # Databases, caches, queues.
     DATABASE_CONNECTIONS_EXHAUSTED = Record(
         "DatabaseConnectionsExhausted",
         "All connections of a database, or of a caller's pool, are in use.",
-        object="the database's workload, else the caller's; or who raised his pool, or holds most",
+        object=(
+            "the database's workload, else the caller's; or the client that enlarged its pool or holds the most "
+            "connections"
+        ),
         facts="dependency dependent leaks ownPool remedy",
         values={
-            "leaks": "`true` where one caller keeps most of them in transactions that it does not end",
-            "ownPool": "`true` where one caller alone has none left, of its own pool",
+            "leaks": "`true` if one caller holds most connections in open transactions",
+            "ownPool": "`true` if only one caller has exhausted its own pool",
         },
-        explains=f"{_OF_STORES} NetworkLatency",
+        explains=f"{_DATABASE_SYMPTOMS} NetworkLatency",
         in_chains=True,
         next_steps=(
-            "See who holds them (pg_stat_activity, SHOW PROCESSLIST), and have that caller keep fewer: a smaller pool, "
-            "fewer replicas, or a pooler such as PgBouncer.",
+            "Find the client that holds the connections (pg_stat_activity, SHOW PROCESSLIST) and reduce its usage: "
+            "a smaller pool, fewer replicas, or a pooler such as PgBouncer.",
         ),
         brought_by="command args env config",
         advice=_DATABASE,
-        avoid="more replicas of its callers: each wants connections of its own",
+        avoid="more replicas of its callers: each opens more connections",
     )
     DATABASE_CREDENTIALS_INVALID = Record(
         "DatabaseCredentialsInvalid",
         "A database, a cache or a message broker refuses the user or the password.",
         object="the caller's top controller or Pod",
         facts="dependency user remedy",
-        explains=_OF_STORES,
+        explains=_DATABASE_SYMPTOMS,
         next_steps=(
-            "Correct the password of ${facts.user}, in ${facts.dependency} or where ${object.name} has it from.",
+            "Correct the password of ${facts.user}, in ${facts.dependency} or in the configuration that "
+            "${object.name} reads.",
             "Correct the password, in ${facts.dependency} or in the Secret that ${object.name} reads: one of them was "
             "changed without the other.",
         ),
         brought_by="command args env config",
         advice=_DATABASE,
-        avoid="deleting the database's volume so that it takes the new password",
+        avoid="deleting the database's volume to reset the password",
     )
     DATABASE_READ_ONLY = Record(
         "DatabaseReadOnly",
         "The database refuses writes.",
         object="the database's workload, else the caller's",
         facts="dependency dependent remedy",
-        explains=_OF_STORES,
-        next_steps=(
-            "Write to the primary. If this is the primary, see what it waits for: a full disk, or a failover that has "
-            "not ended.",
-        ),
+        explains=_DATABASE_SYMPTOMS,
+        next_steps=("Write to the primary. If this is the primary, check for a full disk or an unfinished failover.",),
         advice=_DATABASE,
-        avoid="a restart of its callers: the store itself refuses",
+        avoid="a restart of its callers: the database itself rejects writes",
     )
     DATABASE_LOCK_CONTENTION = Record(
         "DatabaseLockContention",
         "Statements wait for locks that others hold.",
         object="the database's workload, else the caller's",
         facts="dependency dependent remedy",
-        # Whose request was given up asks again.
-        explains=f"{_OF_STORES} DependencySlow NetworkLatency TrafficSurge",
-        next_steps=("See who holds the lock (pg_blocking_pids, SHOW ENGINE INNODB STATUS), and end that one session.",),
+        # Clients retry requests that time out.
+        explains=f"{_DATABASE_SYMPTOMS} DependencySlow NetworkLatency TrafficSurge",
+        next_steps=(
+            "Find the session that holds the lock (pg_blocking_pids, SHOW ENGINE INNODB STATUS), and terminate only "
+            "that session.",
+        ),
         advice=_DATABASE,
-        avoid="killing the database: it serves nobody until all that was open is undone",
+        avoid="killing the database: it would be unavailable during crash recovery",
     )
     REPLICATION_LAG = Record(
         "ReplicationLag",
@@ -972,19 +986,19 @@ class Cause(enum.StrEnum):
             "Read from the primary meanwhile, and see what slows the replica: its disk, its CPU, or a long query.",
         ),
         advice=_DATABASE,
-        avoid="making the replica the primary: what it has not received is lost",
+        avoid="promoting the replica: unreplicated writes would be lost",
     )
     CACHE_MEMORY_EXHAUSTED = Record(
         "CacheMemoryExhausted",
         "The cache has reached its memory limit, and refuses writes or evicts what is needed.",
         object="the cache's workload, else the caller's",
         facts="dependency dependent remedy",
-        explains=f"{_OF_STORES} NetworkLatency PacketLoss CPUSaturated CPUThrottled",
+        explains=f"{_DATABASE_SYMPTOMS} NetworkLatency PacketLoss CPUSaturated CPUThrottled",
         next_steps=(
-            "See which keys fill it (redis-cli --bigkeys), and give them a time to live (TTL), or raise maxmemory.",
+            "Find the largest keys (redis-cli --bigkeys), and give them a time to live (TTL), or raise maxmemory.",
         ),
         advice=_DATABASE,
-        avoid="flushing all of it: every request then goes to what is behind the cache",
+        avoid="flushing the cache: every request would then hit the backend",
     )
     MESSAGE_QUEUE_BACKLOG = Record(
         "MessageQueueBacklog",
@@ -993,7 +1007,7 @@ class Cause(enum.StrEnum):
         facts="dependency dependent remedy",
         explains="NetworkLatency PacketLoss DependencySlow",
         used_up=True,
-        next_steps=("Let more consumers run, and see why those that run are slow.",),
+        next_steps=("Add consumers, and investigate why the existing ones are slow.",),
         advice=_DATABASE,
         avoid="purging the queue: its messages are lost",
     )
@@ -1007,42 +1021,44 @@ class Cause(enum.StrEnum):
         values={
             "suggestedCPULimit": "1.5 times the limit; twice where more than half of the periods were "
             "throttled, three times beyond 80 %",
-            "suggestedReplicas": "as many times the replicas; of a Deployment without autoscaler, all of "
-            "whose replicas are ready and throttled",
+            "suggestedReplicas": (
+                "the replica count times the same factor; only for a Deployment without an autoscaler whose "
+                "replicas are all ready and throttled"
+            ),
         },
-        explains=f"{_NOT_ANSWERING} DependencySlow CPUSaturated NetworkLatency",
+        explains=f"{_PROBE_SYMPTOMS} DependencySlow CPUSaturated NetworkLatency",
         used_up=True,
         next_steps=(
             "Raise its CPU limit: kubectl set resources ${object.kind}/${object.name} -n ${object.namespace} -c "
             "${facts.container} --limits=cpu=${facts.suggestedCPULimit}",
-            "Raise its CPU limit, or leave it out.",
+            "Raise its CPU limit, or remove the limit.",
         ),
         brought_by="resources",
         advice=Advice(
             "cpu",
-            "Beyond the bounds of the policy, or a higher limit did not help.",
+            "The required CPU exceeds the policy's limit, or a higher limit did not help.",
             "Container ${facts.container} of ${object.kind} ${object.name} is throttled (limit "
             "${facts.cpuLimit}, throttled ${facts.throttledRatio}). More CPU needs a higher bound in the policy "
             "(limits.maxCPU), more replicas, or less work.",
         ),
-        avoid="a restart: the limit stays",
+        avoid="a restart: the limit would not change",
     )
     CPU_SATURATED = Record(
         "CPUSaturated",
         "A workload or a node uses all the CPU that it has.",
         object="top controller or Pod, or the Node",
         facts="node usage baseline",
-        explains=f"{_NOT_ANSWERING} DependencySlow NetworkLatency",
+        explains=f"{_PROBE_SYMPTOMS} DependencySlow NetworkLatency",
         used_up=True,
         advice=_SATURATION,
-        avoid="a restart under load: the other replicas get its share",
+        avoid="a restart under load: the other replicas would receive its traffic",
     )
     DISK_SATURATED = Record(
         "DiskSaturated",
         "A disk is busy all the time, and requests wait for it.",
         object="top controller or Pod, or the Node",
         facts="node usage baseline remedy",
-        explains=f"{_NOT_ANSWERING} DependencySlow ReplicationLag NetworkLatency",
+        explains=f"{_PROBE_SYMPTOMS} DependencySlow ReplicationLag NetworkLatency",
         used_up=True,
         advice=_SATURATION,
     )
@@ -1067,31 +1083,31 @@ class Cause(enum.StrEnum):
     )
     TRAFFIC_SURGE = Record(
         "TrafficSurge",
-        "More requests come than can be served.",
+        "The request rate exceeds the workload's capacity.",
         facts="rate baseline client clientNamespace clientLabel",
         values={
-            "client": "the workload that floods, where the access log leaves no doubt who it is",
+            "client": "the workload that causes the surge, if the access log identifies it clearly",
             "clientLabel": "a label that all of its pods have and no others have",
         },
-        explains=f"{_NOT_ANSWERING} DependencySlow CPUSaturated CPUThrottled HPAAtMaximum NetworkLatency "
+        explains=f"{_PROBE_SYMPTOMS} DependencySlow CPUSaturated CPUThrottled HPAAtMaximum NetworkLatency "
         f"MessageQueueBacklog",
         at_callers=True,
         next_steps=("Slow ${facts.client} down, or scale ${object.kind} ${object.name}.",),
         advice=_SATURATION,
-        avoid="a restart under load: the other replicas get its share",
+        avoid="a restart under load: the other replicas would receive its traffic",
     )
     DEPENDENCY_SLOW = Record(
         "DependencySlow",
-        "Something that the workload calls answers late.",
+        "A dependency of the workload has high latency.",
         object="the dependency: its workload, else its Service; else none",
         facts="dependency dependent latency baseline reason remedy",
-        values={"reason": "as of DependencyDown; of a database: SlowQueries"},
+        values={"reason": "the same values as for DependencyDown, or SlowQueries for a database"},
         explains="NetworkLatency AppNotAnswering",
         at_callers=True,
         in_chains=True,
         without_alert="latency is in the application's own metrics, whose names we cannot know",
         advice=_SATURATION,
-        avoid="more replicas of ${facts.dependent}: they ask ${facts.dependency} for even more",
+        avoid="more replicas of ${facts.dependent}: they would add load on ${facts.dependency}",
     )
     HPA_AT_MAXIMUM = Record(
         "HPAAtMaximum",
@@ -1099,18 +1115,18 @@ class Cause(enum.StrEnum):
         object="the HPA",
         facts="hpa currentReplicas maxReplicas suggestedMaxReplicas remedy",
         values={"suggestedMaxReplicas": "one more than its metrics ask for; where these are not known, a tenth more"},
-        explains=f"{_NOT_ANSWERING} DependencySlow CPUThrottled",
+        explains=f"{_PROBE_SYMPTOMS} DependencySlow CPUThrottled",
         next_steps=(
             "Raise maxReplicas from ${facts.maxReplicas}, or find out where the load comes from: kubectl edit hpa "
             "${facts.hpa} -n ${object.namespace}",
         ),
         advice=Advice(
             "hpa-maximum",
-            "Beyond the bounds of the policy, or more replicas did not help.",
+            "The required replica count exceeds the policy's limit, or more replicas did not help.",
             "HPA ${facts.hpa} is at its maximum of ${facts.maxReplicas} replicas and wants more. Raise it beyond"
             " the bound of the policy (limits.maxReplicas), or find out where the load comes from.",
         ),
-        avoid="scaling by hand: the autoscaler takes it back",
+        avoid="scaling manually: the autoscaler would revert it",
     )
     HPA_CANNOT_SCALE = Record(
         "HPACannotScale",
@@ -1124,19 +1140,20 @@ class Cause(enum.StrEnum):
     # Batch and disruption.
     JOB_FAILED = Record(
         "JobFailed",
-        "A Job has given up.",
+        "A Job has failed permanently.",
         object="the Job",
         facts="job failure exitCode remedy",
-        # What a custom resource makes by a Job, as a database that is restored.
+        # A custom resource may depend on a Job, for example to restore a database.
         explains="CustomResourceFailed DependencyDown ServiceSelectsNothing",
         at_callers=True,
         next_steps=(
-            "Read its log; it is not run again by itself: kubectl logs job/${object.name} -n ${object.namespace}",
+            "Read its log; the Job is not retried automatically: kubectl logs job/${object.name} -n "
+            "${object.namespace}",
         ),
         advice=Advice(
             "job",
-            _WHY_JOBS,
-            "Job ${object.name} failed: ${facts.failure}. Read the log of its last pod; it is not run again by itself.",
+            _JOB_REASON,
+            "Job ${object.name} failed: ${facts.failure}. Read the log of its last pod; the Job is not retried.",
         ),
     )
     CRON_JOB_FAILING = Record(
@@ -1149,18 +1166,18 @@ class Cause(enum.StrEnum):
         next_steps=("Read the log of its last Job: kubectl logs job/${facts.job} -n ${object.namespace}",),
         advice=Advice(
             "cron-job",
-            _WHY_JOBS,
-            "Job ${facts.job} failed (${facts.failure}); read its log. The next comes by schedule. If it may run "
-            "twice: kubectl create job -n ${object.namespace} --from=cronjob/${object.name} NAME",
+            _JOB_REASON,
+            "Job ${facts.job} failed (${facts.failure}); read its log. The next run starts on schedule. If a rerun "
+            "is safe: kubectl create job -n ${object.namespace} --from=cronjob/${object.name} NAME",
         ),
     )
     DISRUPTION_BLOCKED = Record(
         "DisruptionBlocked",
-        "A PodDisruptionBudget allows no eviction, so a drain or an upgrade waits.",
+        "A PodDisruptionBudget allows no eviction, so a drain or an upgrade is blocked.",
         object="the PodDisruptionBudget",
         facts="podDisruptionBudget movableDeployment remedy",
         advice=_AUTOSCALER,
-        avoid="deleting the pods by hand: that goes around what the budget protects",
+        avoid="deleting the pods manually: that bypasses the PodDisruptionBudget",
     )
 
     # Infrastructure.
@@ -1169,12 +1186,12 @@ class Cause(enum.StrEnum):
         "The node does not report, or reports that it is not ready.",
         object="the Node",
         facts="node reason remedy",
-        explains=_OF_DEAD_NODES,
+        explains=_DEAD_NODE_SYMPTOMS,
         next_steps=(
             "If its machine is off, start the node again or have it replaced; if it runs, restart its kubelet: kubectl "
             "describe node ${object.name}",
         ),
-        advice=_SICK_NODE,
+        advice=_UNHEALTHY_NODE,
         avoid=_LOST_NODE,
         avoid_unless=("force",),
     )
@@ -1183,8 +1200,8 @@ class Cause(enum.StrEnum):
         "The node is short of memory, disk space or process IDs.",
         object="the Node",
         facts="node condition reason remedy",
-        explains=f"{_OF_NODES} NodeNotReady",
-        advice=_SICK_NODE,
+        explains=f"{_NODE_SYMPTOMS} NodeNotReady",
+        advice=_UNHEALTHY_NODE,
         avoid=_FULL_NODE,
     )
     NODE_FAULTY = Record(
@@ -1192,27 +1209,27 @@ class Cause(enum.StrEnum):
         "The kernel, a driver or the hardware of the node reports a fault.",
         object="the Node",
         facts="node reason remedy",
-        explains=f"{_OF_DEAD_NODES} {_UNREACHED} NodeNotReady NetworkLatency PacketLoss DiskSaturated "
+        explains=f"{_DEAD_NODE_SYMPTOMS} {_CALLER_SYMPTOMS} NodeNotReady NetworkLatency PacketLoss DiskSaturated "
         "DNSResolutionFailure",
-        advice=_SICK_NODE,
+        advice=_UNHEALTHY_NODE,
         avoid="a restart of its pods on the same node",
-        without_alert="only the kernel's log tells; where node-problem-detector reads it, nodes have a condition of it",
+        without_alert="visible only in the kernel log, or as a node condition if node-problem-detector is installed",
     )
     KUBELET_DOWN = Record(
         "KubeletDown",
-        "The kubelet of the node does not run or does not answer.",
+        "The node's kubelet is stopped or unresponsive.",
         object="the Node",
         facts="node reason remedy",
-        explains=f"{_OF_DEAD_NODES} NodeNotReady PodSandboxFailed",
+        explains=f"{_DEAD_NODE_SYMPTOMS} NodeNotReady PodSandboxFailed",
         advice=_NODE_COMPONENT,
         avoid=_LOST_NODE,
     )
     CONTAINER_RUNTIME_DOWN = Record(
         "ContainerRuntimeDown",
-        "The container runtime of the node does not answer.",
+        "The node's container runtime is unresponsive.",
         object="the Node",
         facts="node reason remedy",
-        explains=f"{_OF_NODES} NodeNotReady NodeCordoned PodSandboxFailed",
+        explains=f"{_NODE_SYMPTOMS} NodeNotReady NodeCordoned PodSandboxFailed",
         advice=_NODE_COMPONENT,
         avoid=_LOST_NODE,
     )
@@ -1221,16 +1238,16 @@ class Cause(enum.StrEnum):
         "kube-proxy does not run or does not work, so Services are not routed on the node.",
         object="the Node",
         facts="node reason remedy",
-        explains=f"{_UNREACHED} DNSResolutionFailure DependencyAddressWrong",
+        explains=f"{_CALLER_SYMPTOMS} DNSResolutionFailure DependencyAddressWrong",
         advice=_NODE_COMPONENT,
-        avoid="a restart of the workloads: their calls take the same way",
+        avoid="a restart of the workloads: their traffic still depends on kube-proxy",
     )
     NETWORK_PLUGIN_DOWN = Record(
         "NetworkPluginDown",
         "The network plugin (CNI) of the node does not work.",
         object="the Node",
         facts="node reason remedy",
-        explains=f"{_OF_NODES} NodeNotReady PodSandboxFailed",
+        explains=f"{_NODE_SYMPTOMS} NodeNotReady PodSandboxFailed",
         advice=_NODE_COMPONENT,
         avoid="a restart of the workloads: new pods get no network at all",
     )
@@ -1239,75 +1256,80 @@ class Cause(enum.StrEnum):
         "The node's clock is wrong.",
         object="the Node",
         facts="node reason remedy",
-        explains=f"{_OF_DEAD_NODES} {_ENDS} NodeNotReady KubeletDown TLSCertificateInvalid NetworkPluginDown",
+        explains=(
+            f"{_DEAD_NODE_SYMPTOMS} {_WORKLOAD_SYMPTOMS} NodeNotReady KubeletDown TLSCertificateInvalid "
+            "NetworkPluginDown"
+        ),
         advice=_NODE_COMPONENT,
     )
     SCHEDULER_DOWN = Record(
         "SchedulerDown",
-        "The scheduler does not run: pods get no node, and no reason either.",
+        "The scheduler is not running, so pods stay pending without a reason.",
         object="the Node of the control plane",
         facts="node reason remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         advice=_NODE_COMPONENT,
-        avoid="deleting pods that still run: new ones get no node",
+        avoid="deleting running pods: their replacements would not be scheduled",
     )
     CONTROL_PLANE_DOWN = Record(
         "ControlPlaneDown",
         "The API server, etcd or the controller manager does not work.",
         object="the Node of the control plane",
         facts="node component reason remedy",
-        explains=_ENDS,
+        explains=_WORKLOAD_SYMPTOMS,
         advice=_NODE_COMPONENT,
-        avoid="deleting pods that still run: nobody may replace them",
+        avoid="deleting running pods: they might not be replaced",
     )
     # Custom resources.
     CUSTOM_RESOURCE_FAILED = Record(
         "CustomResourceFailed",
-        "A custom resource says in its status that it failed or is stuck, and others wait for it.",
+        "A custom resource that others depend on reports a failed or stuck status.",
         object="the custom resource",
         facts="reason remedy",
-        explains=f"{_OF_REVISIONS} {_UNREACHED} {_OF_SERVICES} RolloutStuck TLSCertificateInvalid ScaledToZero "
+        explains=f"{_REVISION_SYMPTOMS} {_CALLER_SYMPTOMS} {_SERVICE_SYMPTOMS} RolloutStuck TLSCertificateInvalid ScaledToZero "
         "VolumeClaimPending UnschedulableVolume DatabaseCredentialsInvalid",
         in_chains=True,
         next_steps=(
-            "Read all that it says: kubectl describe ${object.kind} ${object.name} -n ${object.namespace}",
-            "Read all that it says: kubectl describe ${object.kind} ${object.name}",
+            "Check its status and events: kubectl describe ${object.kind} ${object.name} -n ${object.namespace}",
+            "Check its status and events: kubectl describe ${object.kind} ${object.name}",
         ),
         without_alert="each tool has metrics of its own about what it reconciles",
         advice=Advice(
             "custom-resource",
-            "What another controller looks after is mended there, by those who know it.",
-            "${object.kind} ${object.name} says: ${facts.reason}. Mend that, and its controller goes on; what it made "
-            "itself it would change back.",
+            "Resources managed by another controller must be fixed through that controller.",
+            "${object.kind} ${object.name} reports: ${facts.reason}. Fix that error so that its controller can "
+            "continue; direct edits to the objects it manages would be reverted.",
         ),
-        avoid="changing what its controller made: it is changed back",
+        avoid="editing the objects that its controller manages: the edits would be reverted",
         by_words=True,
     )
     RECONCILIATION_PAUSED = Record(
         "ReconciliationPaused",
-        "Somebody paused a custom resource or a CronJob, or holds pods back by a scheduling gate, and others wait.",
+        "A paused custom resource or CronJob, or a scheduling gate, is blocking other workloads.",
         object="the custom resource, CronJob or workload",
         facts="reason remedy",
-        explains=f"{_UNREACHED} {_ENDS} {_OF_SERVICES} ScaledToZero MessageQueueBacklog RolloutStuck",
+        explains=(
+            f"{_CALLER_SYMPTOMS} {_WORKLOAD_SYMPTOMS} {_SERVICE_SYMPTOMS} ScaledToZero MessageQueueBacklog RolloutStuck"
+        ),
         without_alert="each tool has metrics of its own about what is paused",
         advice=Advice(
             "paused",
-            "Somebody paused it for a reason that only people know.",
-            "${object.kind} ${object.name} is paused (${facts.reason}). Ask whoever did it whether that is over, and "
-            "resume it.",
+            "The resource may have been paused on purpose.",
+            "${object.kind} ${object.name} is paused (${facts.reason}). Confirm that the pause is no longer needed, "
+            "and resume it.",
         ),
-        avoid="doing by hand what it does: when it is resumed, it changes that back",
+        avoid="making its changes manually: they would be reverted when it resumes",
     )
     UNKNOWN = Record(
         "Unknown",
-        "No cause could be shown.",
+        "No cause was identified.",
         object="the target",
         facts="remedy",
         without_alert="nothing to look for",
         advice=Advice(
             "unknown",
-            "Better to say that it is not known than to guess.",
-            "No cause could be shown for ${object.kind} ${object.name}. What was looked at, and what could not "
-            "be read, stands in status.hypotheses and status.gaps of Incident ${incident.name}.",
+            "An unknown cause is escalated rather than guessed.",
+            "No cause was identified for ${object.kind} ${object.name}. Review the checks and missing evidence in "
+            "status.hypotheses and status.gaps of Incident ${incident.name}.",
         ),
     )
