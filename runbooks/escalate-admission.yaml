@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-admission
 spec:
-  description: What may run in a namespace is agreed between people.
+  description: Admission rules are never changed automatically.
   match:
     causes: [ServiceAccountMissing, PodSecurityRefused, AdmissionRefused, NamespaceTerminating]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          The API server refuses pods of ${object.kind} ${object.name}; its words stand in the evidence. Create what is missing, or change the template to what is allowed: kubectl describe replicaset -n ${object.namespace}
+          The API server rejects pods of ${object.kind} ${object.name}; the error is in the evidence. Create the missing object, or make the pod template comply: kubectl describe replicaset -n ${object.namespace}

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-affinity
 spec:
-  description: Room in the cluster, and where a workload may run, are decisions of people.
+  description: Cluster capacity and workload placement require a manual decision.
   match:
     causes: [UnschedulableAffinity]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          No node satisfies ${facts.constraint} of ${object.kind} ${object.name}. Loosen it, or label or add nodes.
+          No node satisfies ${facts.constraint} of ${object.kind} ${object.name}. Relax it, or label or add nodes.

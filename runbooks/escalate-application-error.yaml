@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-application-error
 spec:
-  description: What an application needs is known to those who run it.
+  description: Application errors must be fixed by the application's owners.
   match:
     causes: [ApplicationError]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} runs, but does not do its work; its own words stand in the evidence. Mend what they name.
+          ${object.kind} ${object.name} is running but reports errors. Fix the error cited in the evidence.

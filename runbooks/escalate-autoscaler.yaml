@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-autoscaler
 spec:
-  description: An autoscaler or a drain that cannot work needs its owner.
+  description: A broken autoscaler or blocked drain must be fixed by its owner.
   match:
     causes: [HPACannotScale, DisruptionBlocked]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} cannot do its work; the evidence says why. Look at it: kubectl describe -n ${object.namespace} ${object.kind} ${object.name}
+          ${object.kind} ${object.name} is blocking scaling or eviction; see the evidence. Check its status: kubectl describe -n ${object.namespace} ${object.kind} ${object.name}

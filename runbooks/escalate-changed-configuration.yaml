@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-changed-configuration
 spec:
-  description: Only what was applied before, or what two journals remember, can be brought back by a machine.
+  description: An automatic revert needs the last applied configuration, or matching entries in both change journals.
   match:
     causes: [ConfigurationChanged]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} fails since ${facts.changedBy} edited ConfigMap ${facts.changedConfigMap} (${facts.changedKeys}). Apply it again from where it is kept, and restart the pods.
+          ${object.kind} ${object.name} has been failing since ${facts.changedBy} edited ConfigMap ${facts.changedConfigMap} (${facts.changedKeys}). Reapply the ConfigMap from its source, and restart the pods.

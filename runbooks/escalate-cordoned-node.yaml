@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-cordoned-node
 spec:
-  description: Somebody cordoned the node for a reason that only people know.
+  description: The node may have been cordoned on purpose.
   match:
     causes: [NodeCordoned]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Pods wait while node ${object.name} is cordoned. Ask whoever cordoned it, then: kubectl uncordon ${object.name}
+          Pods are pending because node ${object.name} is cordoned. Confirm that the cordon is no longer needed, then run: kubectl uncordon ${object.name}

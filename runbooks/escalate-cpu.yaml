@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-cpu
 spec:
-  description: Beyond the bounds of the policy, or a higher limit did not help.
+  description: The required CPU exceeds the policy's limit, or a higher limit did not help.
   match:
     causes: [CPUThrottled]
     minConfidence: 0

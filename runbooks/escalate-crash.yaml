@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-crash
 spec:
-  description: The application exits by itself and no rollback explains or mends it.
+  description: The application crashes, and a rollback does not apply or did not help.
   match:
     causes: [BadCommand, CrashAfterRollout, CrashLoop]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Container ${facts.container} of ${object.kind} ${object.name} keeps exiting (code ${facts.exitCode}). Read its last words: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} --previous
+          Container ${facts.container} of ${object.kind} ${object.name} keeps exiting (code ${facts.exitCode}). Read the crash log: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} --previous

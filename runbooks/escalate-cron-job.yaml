@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-cron-job
 spec:
-  description: Running a Job twice can do harm that only its owners can judge.
+  description: Only a Job's owners can judge whether it is safe to rerun.
   match:
     causes: [CronJobFailing]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Job ${facts.job} failed (${facts.failure}); read its log. The next comes by schedule. If it may run twice: kubectl create job -n ${object.namespace} --from=cronjob/${object.name} NAME
+          Job ${facts.job} failed (${facts.failure}); read its log. The next run starts on schedule. If a rerun is safe: kubectl create job -n ${object.namespace} --from=cronjob/${object.name} NAME

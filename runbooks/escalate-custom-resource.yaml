@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-custom-resource
 spec:
-  description: What another controller looks after is mended there, by those who know it.
+  description: Resources managed by another controller must be fixed through that controller.
   match:
     causes: [CustomResourceFailed]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} says: ${facts.reason}. Mend that, and its controller goes on; what it made itself it would change back.
+          ${object.kind} ${object.name} reports: ${facts.reason}. Fix that error so that its controller can continue; direct edits to the objects it manages would be reverted.

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-database
 spec:
-  description: Data is never touched by a machine.
+  description: Data is never modified automatically.
   match:
     causes: [DatabaseConnectionsExhausted, DatabaseCredentialsInvalid, DatabaseReadOnly, DatabaseLockContention,
       ReplicationLag, CacheMemoryExhausted, MessageQueueBacklog]
@@ -16,4 +16,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name}: the trouble lies with the data store ${facts.dependency}. Ask whoever runs it; its own words stand in the evidence.
+          ${object.kind} ${object.name}: the problem is in the data store ${facts.dependency}. Contact the data store's owners; its error is in the evidence.

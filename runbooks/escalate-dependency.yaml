@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-dependency
 spec:
-  description: The cause is elsewhere; an Incident of its own is about that object.
+  description: The cause is in a dependency, which has its own Incident.
   match:
     causes: [DependencyDown]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${facts.dependent} gets no answer from ${facts.dependency}, or errors. Mend ${facts.dependency} first; restarting ${facts.dependent} would not help.
+          ${facts.dependent} gets errors or no response from ${facts.dependency}. Fix ${facts.dependency} first; restarting ${facts.dependent} would not help.

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-forbidden
 spec:
-  description: Rights are granted by people.
+  description: Permissions are never granted automatically.
   match:
     causes: [RBACForbidden, TLSCertificateInvalid, NetworkPolicyBlocks]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name}: access is refused, and the evidence says by what. Grant the right, renew the certificate or open the policy, if that is what you want.
+          ${object.kind} ${object.name}: access is denied; see the evidence. If access is intended, grant the permission, renew the certificate or update the policy.

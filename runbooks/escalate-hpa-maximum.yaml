@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-hpa-maximum
 spec:
-  description: Beyond the bounds of the policy, or more replicas did not help.
+  description: The required replica count exceeds the policy's limit, or more replicas did not help.
   match:
     causes: [HPAAtMaximum]
     minConfidence: 0

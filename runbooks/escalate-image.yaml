@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-image
 spec:
-  description: No earlier revision can be shown to work, or going back did not help; the registry, its credentials or the name are for people.
+  description: No earlier revision is known to work, or a rollback did not help. The registry, credentials or image name need a manual fix.
   match:
     causes: [ImageNotFound, ImagePullUnauthorized, ImageRegistryUnreachable]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Image ${facts.image} of ${object.kind} ${object.name} cannot be pulled. Check that name and tag exist, that imagePullSecrets are valid, and that the registry answers from the nodes.
+          Image ${facts.image} of ${object.kind} ${object.name} cannot be pulled. Check that name and tag exist, that imagePullSecrets are valid, and that the registry is reachable from the nodes.

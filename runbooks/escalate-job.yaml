@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-job
 spec:
-  description: Running a Job twice can do harm that only its owners can judge.
+  description: Only a Job's owners can judge whether it is safe to rerun.
   match:
     causes: [JobFailed]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Job ${object.name} failed: ${facts.failure}. Read the log of its last pod; it is not run again by itself.
+          Job ${object.name} failed: ${facts.failure}. Read the log of its last pod; the Job is not retried.

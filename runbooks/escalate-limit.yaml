@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-limit
 spec:
-  description: Whether a limit is too low, or what it limits is never given back, is for people to decide.
+  description: The owners must determine whether the limit is too low or the resource is leaking.
   match:
     causes: [ResourceLimitReached]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} has reached a limit (${facts.resource}). Find what is not given back (descriptors, threads, files on local storage), or raise the limit.
+          ${object.kind} ${object.name} has reached a limit (${facts.resource}). Check for a leak (descriptors, threads, files on local storage), or raise the limit.

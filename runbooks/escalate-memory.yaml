@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-memory
 spec:
-  description: Beyond the bounds of the policy, or a leak that a restart did not contain.
+  description: The required memory exceeds the policy's limit, or a restart did not contain a leak.
   match:
     causes: [MemoryLimitTooLow, MemoryLeak]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit ${facts.memoryLimit}). Find what grows; where nothing does, raise the limit.
+          Container ${facts.container} of ${object.kind} ${object.name} runs out of memory (limit ${facts.memoryLimit}). Check for a memory leak; if there is none, raise the limit.

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-missing-config
 spec:
-  description: What a ConfigMap or Secret should hold is not for a machine to guess.
+  description: The content of a missing ConfigMap or Secret cannot be inferred.
   match:
     causes: [ConfigMissing]
     minConfidence: 0

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-no-room
 spec:
-  description: Room in the cluster, and where a workload may run, are decisions of people.
+  description: Cluster capacity and workload placement require a manual decision.
   match:
     causes: [UnschedulableResources]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          No node has room for the pods of ${object.kind} ${object.name}: ${facts.requested} of ${facts.resource} requested. Add nodes, or lower the request.
+          No node has capacity for the pods of ${object.kind} ${object.name}: ${facts.requested} of ${facts.resource} requested. Add nodes, or lower the request.

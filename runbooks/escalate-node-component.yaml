@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-node-component
 spec:
-  description: Services of a node or of the control plane are restarted by those who run the machines.
+  description: Node and control plane services must be restarted by a cluster administrator.
   match:
     causes: [KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed, SchedulerDown,
       ControlPlaneDown]
@@ -16,4 +16,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          A component on node ${object.name} does not work: ${facts.reason}. Log in and look: systemctl status and journalctl of kubelet, the container runtime, or the static pods.
+          A component on node ${object.name} is failing: ${facts.reason}. On the node, check the kubelet, the container runtime and the static pods with systemctl status and journalctl.

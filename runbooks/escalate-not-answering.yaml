@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-not-answering
 spec:
-  description: Replacing pods was not possible or did not help; what the application waits for is in the application.
+  description: Replacing pods was not possible or did not help, so the application needs investigation.
   match:
     causes: [AppNotAnswering]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Container ${facts.container} of ${object.kind} ${object.name} runs and does not answer on port ${facts.port}. See what it waits for; a silent log points to a deadlock: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container}
+          Container ${facts.container} of ${object.kind} ${object.name} is not responding on port ${facts.port}. Find what blocks it; a silent log points to a deadlock: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container}

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-paused
 spec:
-  description: Somebody paused it for a reason that only people know.
+  description: The resource may have been paused on purpose.
   match:
     causes: [ReconciliationPaused]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} is paused (${facts.reason}). Ask whoever did it whether that is over, and resume it.
+          ${object.kind} ${object.name} is paused (${facts.reason}). Confirm that the pause is no longer needed, and resume it.

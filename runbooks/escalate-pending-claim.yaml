@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-pending-claim
 spec:
-  description: Storage classes and their provisioners are set up by people.
+  description: StorageClasses and provisioners are managed by cluster administrators.
   match:
     causes: [VolumeClaimPending]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          PersistentVolumeClaim ${object.name} gets no volume from storage class ${facts.storageClass}: ${facts.reason}. Look at the class and its provisioner.
+          PersistentVolumeClaim ${object.name} gets no volume from storage class ${facts.storageClass}: ${facts.reason}. Check the StorageClass and its provisioner.

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-probe
 spec:
-  description: What the probe should ask needs knowledge of the application.
+  description: Correcting a probe requires knowledge of the application.
   match:
     causes: [ProbeMisconfigured]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          The ${facts.probe} probe of container ${facts.container} of ${object.kind} ${object.name} is wrong (${facts.problem}, port ${facts.port}), the application works. Correct the probe.
+          The ${facts.probe} probe of container ${facts.container} of ${object.kind} ${object.name} is wrong (${facts.problem}, port ${facts.port}), but the application works. Correct the probe.

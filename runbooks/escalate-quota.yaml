@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-quota
 spec:
-  description: Quotas are agreements between people.
+  description: Quotas are never changed automatically.
   match:
     causes: [QuotaExceeded]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ResourceQuota ${facts.quota} in ${incident.namespace} has no room: ${facts.resource} used ${facts.used} of ${facts.hard}, ${facts.requested} more requested. Raise the quota, or free some.
+          ResourceQuota ${facts.quota} in ${incident.namespace} is exhausted: ${facts.resource} used ${facts.used} of ${facts.hard}, ${facts.requested} more requested. Raise the quota, or reduce usage.

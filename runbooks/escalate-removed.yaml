@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-removed
 spec:
-  description: Somebody wrote the rule by which it was removed; only people know whether it was meant for this.
+  description: The rule that removed the workload may be intentional.
   match:
     causes: [RemovedByController]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} was removed by ${facts.remover} (${facts.reason}). Take it out of that rule, and deploy again what is gone.
+          ${object.kind} ${object.name} was removed by ${facts.remover} (${facts.reason}). Exclude it from that controller's rule, and redeploy anything that was deleted.

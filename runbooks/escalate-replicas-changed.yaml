@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-replicas-changed
 spec:
-  description: Somebody asked for that many replicas; only people know whether they still want that.
+  description: The replica count may have been changed on purpose.
   match:
     causes: [ReplicasChanged]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${facts.missedBy} fails since ${object.kind} ${object.name} was scaled. Unless that is needed, scale it back: kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=${facts.replicasBefore}
+          ${facts.missedBy} has been failing since ${object.kind} ${object.name} was scaled. Unless that is needed, scale it back: kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=${facts.replicasBefore}

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-rollout
 spec:
-  description: A rollout that waits for something that does not come is taken further by people.
+  description: A blocked rollout needs manual action.
   match:
     causes: [RolloutStuck]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          The rollout of ${object.kind} ${object.name} is stuck (${facts.reason}). If it waits for a pod of an older revision, delete that pod, and its controller goes on.
+          The rollout of ${object.kind} ${object.name} is stuck (${facts.reason}). If it waits for a pod of an older revision, delete that pod so that the rollout can continue.

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-routing
 spec:
-  description: Addresses, names and routes are the configuration of their owners.
+  description: Addresses, DNS names and routes must be corrected by their owners.
   match:
     causes: [ServiceProtocolMismatch, DependencyAddressWrong, GatewayMisrouted, DNSResolutionFailure,
       FaultInjected]
@@ -16,4 +16,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Requests do not arrive where they should, because of ${object.kind} ${object.name}. Correct the address, the route or the name that the evidence cites.
+          Requests are misrouted because of ${object.kind} ${object.name}. Correct the address, the route or the name that the evidence cites.

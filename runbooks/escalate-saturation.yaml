@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-saturation
 spec:
-  description: Where load, delay or loss come from is for people to decide.
+  description: The source of the load, latency or packet loss needs manual investigation.
   match:
     causes: [CPUSaturated, DiskSaturated, NetworkLatency, PacketLoss, TrafficSurge, DependencySlow]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} is slow or saturated; the evidence shows which series moved first and how far. Find the load or the fault behind it.
+          ${object.kind} ${object.name} is slow or saturated; the evidence shows which metrics changed first and by how much. Find the source of the load or the underlying fault.

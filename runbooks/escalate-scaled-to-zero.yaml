@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-scaled-to-zero
 spec:
-  description: Somebody asked for no replicas; only people know whether they still want that.
+  description: The workload may have been scaled to zero on purpose.
   match:
     causes: [ScaledToZero]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} is scaled to zero. Scale it up if it is wanted: kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=1
+          ${object.kind} ${object.name} is scaled to zero. Scale it up if it is needed: kubectl scale -n ${object.namespace} ${object.kind}/${object.name} --replicas=1

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-service-port
 spec:
-  description: The Service and its pods do not fit together; which of the two is right, people know.
+  description: The Service and its pods do not match, and their owners must decide which to change.
   match:
     causes: [ServiceWrongPort]
     minConfidence: 0

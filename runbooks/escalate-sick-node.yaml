@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-sick-node
 spec:
-  description: Nodes are machines; beyond cordoning, people decide.
+  description: Repairing a node requires a cluster administrator.
   match:
     causes: [NodeNotReady, NodePressure, NodeFaulty]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Node ${object.name} is sick: ${facts.reason}. Look at its kubelet and machine: kubectl describe node ${object.name}
+          Node ${object.name} is unhealthy: ${facts.reason}. Check its kubelet and host: kubectl describe node ${object.name}

@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          ${object.kind} ${object.name} cannot start or use what it mounts (container ${facts.container}). Look at the events: kubectl describe pod -n ${object.namespace} ${facts.pod}
+          ${object.kind} ${object.name} cannot start or use its volumes (container ${facts.container}). Check the events: kubectl describe pod -n ${object.namespace} ${facts.pod}

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-taint
 spec:
-  description: Room in the cluster, and where a workload may run, are decisions of people.
+  description: Cluster capacity and workload placement require a manual decision.
   match:
     causes: [UnschedulableTaint]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Every node with room repels the pods of ${object.kind} ${object.name} (taint ${facts.taint}). Tolerate it, remove it, or add nodes.
+          Every node with capacity excludes the pods of ${object.kind} ${object.name} (taint ${facts.taint}). Tolerate it, remove it, or add nodes.

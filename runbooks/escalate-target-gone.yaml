@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-target-gone
 spec:
-  description: What does not exist cannot be mended; people know whether it should be there, and under which name.
+  description: A missing object cannot be remediated. Its owners must decide whether it should exist.
   match:
     causes: [TargetGone]
     minConfidence: 0

@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-unknown
 spec:
-  description: Better to say that it is not known than to guess.
+  description: An unknown cause is escalated rather than guessed.
   match:
     causes: [Unknown]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          No cause could be shown for ${object.kind} ${object.name}. What was looked at, and what could not be read, stands in status.hypotheses and status.gaps of Incident ${incident.name}.
+          No cause was identified for ${object.kind} ${object.name}. Review the checks and missing evidence in status.hypotheses and status.gaps of Incident ${incident.name}.

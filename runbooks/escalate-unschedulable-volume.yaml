@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-unschedulable-volume
 spec:
-  description: Room in the cluster, and where a workload may run, are decisions of people.
+  description: Cluster capacity and workload placement require a manual decision.
   match:
     causes: [UnschedulableVolume]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Pods of ${object.kind} ${object.name} wait for claim ${facts.claim}, whose volume no node with room can attach. Look at it: kubectl describe pvc -n ${object.namespace} ${facts.claim}
+          Pods of ${object.kind} ${object.name} are waiting for claim ${facts.claim}, whose volume no available node can attach. Check the claim: kubectl describe pvc -n ${object.namespace} ${facts.claim}

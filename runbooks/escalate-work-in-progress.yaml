@@ -4,7 +4,7 @@ kind: Runbook
 metadata:
   name: escalate-work-in-progress
 spec:
-  description: Who ends it in the middle has it begin anew, or leaves half of its work.
+  description: Interrupting startup work would restart it or leave it incomplete.
   match:
     causes: [WorkInProgress]
     minConfidence: 0
@@ -15,4 +15,4 @@ spec:
       actOn: Object
       parameters:
         message: >-
-          Container ${facts.container} of ${object.kind} ${object.name} is still at work, and gets on. Let it finish, and watch it: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} -f
+          Container ${facts.container} of ${object.kind} ${object.name} is making progress on startup work. Let it finish, and follow its log: kubectl logs -n ${object.namespace} ${facts.pod} -c ${facts.container} -f

@@ -113,7 +113,7 @@ class TestWhatCannotBeMeantTogether:
 
     def test_a_record_in_a_file_needs_a_volume(self) -> None:
         file = ("audit.sinks.archive.type=file", "audit.sinks.archive.path=/var/lib/incident-commander/audit/e.jsonl")
-        assert "the record would be lost with the pod" in self.refused(*file)
+        assert "its events would be lost with the pod" in self.refused(*file)
 
     @pytest.mark.parametrize(
         "told", ["type=s3,{}.bucket=b", "type=postgresql", "type=dynamodb", "type=kinesis", "type=file"]

@@ -34,7 +34,7 @@ class TestAnAgentSpeaks:
         agent = scene.ours("agent-resolution")
         scene.annotate(agent, resolution_statement="x" * 65000, resolution_vote="x" * 536)
         message = refusal(scene.annotate, agent, resolution_vote="x" * 537)
-        assert "statement and vote of one agent may not be longer than 65536 characters together" in message
+        assert "statement and vote may not be longer than 65536 characters together" in message
 
 
 class TestAnAgentMayNot:
@@ -84,7 +84,7 @@ class TestAnAgentMayNot:
             assert "status of an Incident is written by the coordinator" in refusal(scene.tell, agent, phase="Resolved")
             secrets = f"/api/v1/namespaces/{scene.namespace}/secrets"
             stolen = {"metadata": {"name": "made-by-an-agent"}}
-            assert "server-side dry-run (dryRun=All) only" in refusal(agent.request, "POST", secrets, stolen)
+            assert "only request a server-side dry-run" in refusal(agent.request, "POST", secrets, stolen)
 
 
 class TestTryingAPlan:
@@ -102,7 +102,7 @@ class TestTryingAPlan:
     def test_verification_may_not_make_the_change(self, scene: Scene) -> None:
         path, change = self.workload(scene), {"spec": {"replicas": 3}}
         message = refusal(scene.ours("agent-verification").request, "PATCH", path, change, MERGE_PATCH)
-        assert "an agent may ask for a server-side dry-run (dryRun=All) only" in message
+        assert "an agent may only request a server-side dry-run (dryRun=All)" in message
         assert scene.installed.plane.request("GET", path)["spec"]["replicas"] == 0
 
     def test_verification_may_dry_run_the_deletion_of_a_pod_and_not_delete_it(self, scene: Scene) -> None:

@@ -60,7 +60,7 @@ class TestStatus:
 
     def test_is_not_the_administrators_either(self, scene: Scene) -> None:
         message = refusal(scene.tell, scene.installed.administrator(), phase="Resolved")
-        assert "people decide in spec (kubectl incident approve, reject, undo)" in message
+        assert "user decisions go in spec (kubectl incident approve, reject, undo)" in message
 
 
 class TestTheGateway:
@@ -139,7 +139,7 @@ class TestVotersAndRules:
                 ):
                     message = refusal(client.request, *attempt)
                     # Of an agent two policies refuse this; the API server tells of one.
-                    assert "Agents, policies and Runbooks are written by people" in message or (
+                    assert "may not write Agents, policies or Runbooks" in message or (
                         who.startswith("agent-") and "dry-run" in message
                     )
         finally:
@@ -153,7 +153,7 @@ class TestVotersAndRules:
             scene.ours("coordinator").request("PATCH", path, change, MERGE_PATCH)
             with scene.installed.mistaken_rights("executor"):
                 message = refusal(scene.ours("executor").request, "PATCH", path, change, MERGE_PATCH)
-            assert "the coordinator alone may write their status" in message
+            assert "except that the coordinator may write their status" in message
             # People lift a quarantine.
             scene.installed.plane.request("PATCH", path, {"status": {"quarantine": None}}, MERGE_PATCH)
         finally:
@@ -179,7 +179,7 @@ class TestOwnObjects:
         executor.request("PATCH", f"{self.CONFIG_MAPS}/{name}", {"data": {"reason": "why"}}, MERGE_PATCH)
         assert executor.request("GET", f"{self.CONFIG_MAPS}/{name}")["data"] == {"state": "Tripped", "reason": "why"}
         message = refusal(executor.request, "POST", self.CONFIG_MAPS, {"metadata": {"name": "another"}})
-        assert "the executor may write incident-commander-circuit-breaker and incident-commander-attempts in" in message
+        assert "incident-commander-circuit-breaker and incident-commander-attempts (executor)" in message
         scene.installed.plane.request("DELETE", f"{self.CONFIG_MAPS}/{name}")
 
     def test_the_coordinator_keeps_account_of_language_models_and_makes_no_other_config_map(self, scene: Scene) -> None:
@@ -187,7 +187,7 @@ class TestOwnObjects:
         coordinator.request("POST", self.CONFIG_MAPS, {"metadata": {"name": name}})
         coordinator.request("PATCH", f"{self.CONFIG_MAPS}/{name}", {"data": {"hour": "{}"}}, MERGE_PATCH)
         message = refusal(coordinator.request, "POST", self.CONFIG_MAPS, {"metadata": {"name": "another"}})
-        assert "the coordinator the records of ended Incidents and the costs of language models" in message
+        assert "Incident records and language model costs (coordinator)" in message
         scene.installed.plane.request("DELETE", f"{self.CONFIG_MAPS}/{name}")
 
     def test_an_edit_of_a_config_map_is_taken_back_by_the_executor_alone_and_tried_by_verification(
@@ -225,10 +225,10 @@ class TestDeletion:
     def test_the_coordinator_deletes_what_has_ended_and_nothing_else(self, scene: Scene) -> None:
         coordinator = scene.ours("coordinator")
         scene.tell(coordinator, phase="Verifying")
-        assert "may delete Incidents that have ended only" in refusal(scene.delete, coordinator)
+        assert "may only delete finished Incidents" in refusal(scene.delete, coordinator)
         scene.tell(coordinator, phase="Resolved", finishedAt="2026-03-01T12:00:00Z")
         scene.label({"incidentcommander.io/keep": "true"})
-        assert "is kept" in refusal(scene.delete, coordinator)
+        assert "keep=true may not be deleted" in refusal(scene.delete, coordinator)
         scene.label({"incidentcommander.io/keep": None})
         scene.delete(coordinator)
 
@@ -239,7 +239,7 @@ class TestArchiving:
     def test_the_coordinator_archives_what_has_ended_and_brings_back_what_goes_on(self, scene: Scene) -> None:
         coordinator = scene.ours("coordinator")
         put = {"metadata": {"labels": {self.LABEL: "true"}}}
-        assert "may archive Incidents that have ended only" in refusal(scene.patch, coordinator, put)
+        assert "may only archive finished Incidents" in refusal(scene.patch, coordinator, put)
         scene.tell(coordinator, phase="Resolved", finishedAt="2026-03-01T12:00:00Z")
         scene.patch(coordinator, put)
         scene.tell(coordinator, phase="RollingBack")
@@ -259,4 +259,4 @@ class TestArchiving:
     def test_it_changes_nothing_else_of_an_incident(self, scene: Scene, change: object) -> None:
         scene.label({"incidentcommander.io/keep": "true"})
         message = refusal(scene.patch, scene.ours("coordinator"), change)
-        assert "may change the label incidentcommander.io/archived of an Incident, and nothing else" in message
+        assert "may only change the status and the label incidentcommander.io/archived of an Incident" in message

@@ -50,7 +50,7 @@ class TestApproving:
 
     def test_in_the_name_of_another_is_refused(self, scene: Scene, bob: Client) -> None:
         message = refusal(scene.patch, bob, {"spec": approval("alice@example.com")})
-        assert "spec.approval.approver must be bob@example.com, the user who asks" in message
+        assert "spec.approval.approver must be bob@example.com, the requesting user" in message
 
     def test_is_not_passed_on_with_the_next_plan(self, scene: Scene, alice: Client, bob: Client) -> None:
         scene.patch(alice, {"spec": approval("alice@example.com")})
@@ -84,7 +84,7 @@ class TestApproving:
                 message = refusal(scene.patch, scene.ours(who), {"spec": decision})
                 # Of agents and of the coordinator two policies refuse this; the API server names one of them.
                 assert any(
-                    said in message for said in ("decisions of people", "change the spec", "nothing else beside")
+                    said in message for said in ("user decisions", "change the spec", "may only change the status")
                 )
 
     def test_takes_the_role_for_it(self, scene: Scene) -> None:
@@ -99,7 +99,7 @@ class TestUndoing:
 
     def test_in_the_name_of_another_is_refused(self, scene: Scene, bob: Client) -> None:
         message = refusal(scene.patch, bob, {"spec": undo("alice@example.com")})
-        assert "spec.undo.requester must be bob@example.com, the user who asks" in message
+        assert "spec.undo.requester must be bob@example.com, the requesting user" in message
 
 
 class TestTakingOver:
@@ -109,14 +109,14 @@ class TestTakingOver:
 
     def test_in_the_name_of_another_is_refused(self, scene: Scene, bob: Client) -> None:
         message = refusal(scene.patch, bob, {"spec": claim("alice@example.com")})
-        assert "spec.claim.by must be bob@example.com, the user who asks" in message
+        assert "spec.claim.by must be bob@example.com, the requesting user" in message
 
     def test_only_who_holds_it_hands_it_back(self, scene: Scene, alice: Client, bob: Client) -> None:
         scene.patch(alice, {"spec": claim("alice@example.com")})
         for other in (bob, scene.installed.administrator()):
             message = refusal(scene.patch, other, {"spec": claim(None)})
-            assert "alice@example.com has taken it over, not " in message
-            assert "to hand it back, take it over first" in message
+            assert "alice@example.com holds the claim, not " in message
+            assert "to release it, claim the Incident first" in message
         scene.patch(bob, {"spec": claim("bob@example.com")})
         scene.patch(bob, {"spec": claim(None)})
 
@@ -194,7 +194,7 @@ class TestDecidingOnly:
         scene.installed.allow("carol@example.com", name, scene.namespace)
         carol = scene.installed.user("carol@example.com")
         scene.patch(carol, {"spec": {"severity": "Info"}, "metadata": {"annotations": {"note": "hers"}}})
-        assert "the user who asks" in refusal(scene.patch, carol, {"spec": approval("alice@example.com")})
+        assert "the requesting user" in refusal(scene.patch, carol, {"spec": approval("alice@example.com")})
 
     def test_the_right_in_one_namespace_is_none_in_another(
         self, scene: Scene, alice: Client, installed_cluster: Installed
@@ -219,20 +219,20 @@ class TestTargets:
     def test_about_another_namespace_is_refused(self, scene: Scene) -> None:
         message = refusal(scene.create, scene.ours("gateway"), **target("kube-system"))
         assert f"spec.targetRef.namespace must be {scene.namespace}, the Incident's own namespace" in message
-        assert "belongs into namespace incident-commander" in message
+        assert "belongs in namespace incident-commander" in message
 
     def test_about_another_namespace_later_is_refused(self, scene: Scene) -> None:
         message = refusal(scene.patch, scene.installed.administrator(), {"spec": target("kube-system")})
         assert "the Incident's own namespace" in message
 
     def test_about_a_cluster_level_object_is_refused(self, scene: Scene) -> None:
-        assert "a cluster-level object" in refusal(
+        assert "a cluster-scoped object" in refusal(
             scene.create, scene.installed.administrator(), **target(None, "Node")
         )
 
     def test_about_a_cluster_level_object_is_refused_whatever_namespace_it_names(self, scene: Scene) -> None:
         message = refusal(scene.create, scene.installed.administrator(), **target(scene.namespace, "Node"))
-        assert "a cluster-level object, which is in no namespace" in message
+        assert "a cluster-scoped object, which is in no namespace" in message
 
     def test_in_the_namespace_of_the_operator_it_may_be_about_any(self, installed_cluster: Installed) -> None:
         path = INCIDENTS.format("incident-commander")
@@ -263,17 +263,17 @@ class TestReporting:
     @pytest.mark.parametrize(
         ("metadata", "spec", "said"),
         [
-            ({"finalizers": ["example.com/kept"]}, {}, "no finalizers"),
+            ({"finalizers": ["example.com/kept"]}, {}, "with finalizers"),
             (
                 {"ownerReferences": [{"apiVersion": "v1", "kind": "ConfigMap", "name": "gone", "uid": "1"}]},
                 {},
-                "no ownerReferences",
+                "or ownerReferences requires",
             ),
             ({"annotations": {"incidentcommander.io/detection-statement": "{}"}}, {}, "written by the agents only"),
             ({"annotations": {"incidentcommander.io/detection-vote": "{}"}}, {}, "written by the agents only"),
-            ({}, approval("reporter@example.com"), "no spec.approval"),
-            ({}, undo("reporter@example.com"), "no spec.approval, undo"),
-            ({}, claim("reporter@example.com"), "no spec.approval, undo, claim"),
+            ({}, approval("reporter@example.com"), "with spec.approval"),
+            ({}, undo("reporter@example.com"), "with spec.approval, undo"),
+            ({}, claim("reporter@example.com"), "with spec.approval, undo, claim"),
         ],
         ids=["finalizer", "owner", "statement", "vote", "approval", "undo", "claim"],
     )
