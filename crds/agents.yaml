@@ -25,15 +25,15 @@ spec:
         - name: Role
           type: string
           jsonPath: .spec.role
-          description: Its duty.
+          description: Role of the agent.
         - name: Quarantined
           type: string
           jsonPath: .status.quarantine.offence
-          description: Why its votes do not count.
+          description: Reason for the quarantine, if any.
         - name: Suspicion
           type: integer
           jsonPath: .status.suspicion
-          description: How often it was late, silent or self-contradicting.
+          description: Number of late, missing or inconsistent statements.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -41,15 +41,15 @@ spec:
           type: string
           jsonPath: .spec.serviceAccount
           priority: 1
-          description: Its identity.
+          description: ServiceAccount of the agent.
         - name: Expires
           type: string
           jsonPath: .spec.publicKeys[0].notAfter
           priority: 1
-          description: End of its first key.
+          description: Expiry of the first key.
       schema:
         openAPIV3Schema:
-          description: A voter, its public keys, and what is known about its behaviour.
+          description: A voter, with its public keys and trust status.
           type: object
           x-kubernetes-validations:
             - rule: size(self.metadata.name) <= 53
@@ -59,8 +59,8 @@ spec:
                 !has(self.spec.serviceAccount) || self.spec.serviceAccount == '' || self.spec.serviceAccount == 'agent-' +
                 self.metadata.name
               message: >-
-                spec.serviceAccount must be agent-NAME, NAME being the Agent's name: admission tells by it whose annotations
-                are written
+                spec.serviceAccount must be agent-NAME, NAME being the Agent's name: admission uses it to determine which
+                annotations the agent may write
           required: [spec]
           properties:
             apiVersion:
@@ -79,7 +79,7 @@ spec:
               required: [publicKeys, role]
               properties:
                 role:
-                  description: Its duty; each asks a question of its own of a plan.
+                  description: The agent's role, which determines the checks it runs on a plan.
                   type: string
                   enum: [detection, diagnosis, prediction, resolution, communication, verification]
                 serviceAccount:
@@ -88,7 +88,7 @@ spec:
                   type: string
                   maxLength: 256
                 publicKeys:
-                  description: Its keys; validity overlaps while keys are rotated.
+                  description: The agent's public keys. Validity periods overlap during rotation.
                   type: array
                   minItems: 1
                   maxItems: 4
@@ -113,41 +113,42 @@ spec:
                         type: string
                         pattern: ^[0-9a-f]{64}$
                       notBefore:
-                        description: Signatures count from then on.
+                        description: Start of the key's validity.
                         type: string
                         format: date-time
                       notAfter:
-                        description: Signatures count until then.
+                        description: End of the key's validity.
                         type: string
                         format: date-time
             status:
-              description: What is known about its behaviour. Written by the coordinator.
+              description: The agent's trust status. Written by the coordinator.
               type: object
               properties:
                 suspicion:
-                  description: How often it was late, silent or self-contradicting; never takes a vote away by itself.
+                  description: >-
+                    Number of late, missing or inconsistent statements. Suspicion alone never invalidates a vote.
                   type: integer
                   minimum: 0
                 quarantine:
-                  description: Why its votes do not count; people lift it by removing this.
+                  description: Set while the agent's votes are ignored. Remove this field to lift the quarantine.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [incident, offence, since]
                   properties:
                     offence:
-                      description: What it did.
+                      description: The offence that caused the quarantine.
                       type: string
                       enum: [BadSignature, Equivocation, ContradictedEvidence, OutsideCatalogue]
                     incident:
-                      description: 'Where: namespace/name of the Incident.'
+                      description: Namespace/name of the Incident in which the offence occurred.
                       type: string
                       maxLength: 256
                     since:
-                      description: Its votes do not count from then on.
+                      description: Time the quarantine started.
                       type: string
                       format: date-time
                     message:
-                      description: For people.
+                      description: Human-readable details.
                       type: string
                       maxLength: 1024
                     proof:
@@ -168,7 +169,7 @@ spec:
                     required: [lastTransitionTime, reason, status, type]
                     properties:
                       type:
-                        description: What it is about, for example Resolved.
+                        description: Condition type, for example Resolved.
                         type: string
                         maxLength: 256
                       status:
@@ -176,15 +177,15 @@ spec:
                         type: string
                         pattern: ^(True|False|Unknown)$
                       reason:
-                        description: CamelCase reason; the Event of the same transition has the same one.
+                        description: CamelCase reason, also used in the transition's Event.
                         type: string
                         maxLength: 256
                       message:
-                        description: For people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 1024
                       observedGeneration:
-                        description: metadata.generation that the condition is about.
+                        description: The metadata.generation that this condition reflects.
                         type: integer
                         format: int64
                       lastTransitionTime:

@@ -25,19 +25,19 @@ spec:
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: Where it stands.
+          description: Current lifecycle phase.
         - name: Cause
           type: string
           jsonPath: .status.cause
-          description: The first hypothesis.
+          description: Most likely cause.
         - name: Action
           type: string
           jsonPath: .status.action
-          description: What is, or was, done.
+          description: Planned or executed action.
         - name: Outcome
           type: string
           jsonPath: .status.outcome
-          description: How it ended.
+          description: Final result.
         - name: About
           type: string
           jsonPath: .spec.targetRef.name
@@ -49,22 +49,22 @@ spec:
           type: string
           jsonPath: .spec.severity
           priority: 1
-          description: How bad it is.
+          description: Severity of the Incident.
         - name: Target
           type: string
           jsonPath: .status.target
           priority: 1
-          description: What it is about.
+          description: Kind and name of the target.
         - name: Votes
           type: string
           jsonPath: .status.votes
           priority: 1
-          description: Approvals of all agents.
+          description: Approving agents out of all agents.
         - name: Confidence
           type: integer
           jsonPath: .status.confidence
           priority: 1
-          description: Of the first hypothesis, 0-100.
+          description: Confidence in the cause, in percent.
         - name: Alert
           type: string
           jsonPath: .status.alert
@@ -79,17 +79,17 @@ spec:
           type: string
           jsonPath: .status.explanation.cost
           priority: 1
-          description: Of language models, in US dollars.
+          description: Language model cost in US dollars.
         - name: Message
           type: string
           jsonPath: .status.message
           priority: 1
-          description: The latest news.
+          description: Latest status message.
       selectableFields:
         - {jsonPath: .status.phase}
       schema:
         openAPIV3Schema:
-          description: What happened, what was said and decided about it, what was done, and whether it helped.
+          description: A problem in the cluster, with its alerts, diagnosis, remediation and verification.
           type: object
           properties:
             apiVersion:
@@ -100,7 +100,7 @@ spec:
               type: string
             metadata: {type: object}
             spec:
-              description: What happened, to what. Written by the gateway and by people.
+              description: The alerts, target and user decisions. Written by the gateway and by users.
               type: object
               default: {}
               x-kubernetes-validations:
@@ -109,20 +109,20 @@ spec:
                     == oldSelf.targetRef.name && (has(self.targetRef.__namespace__) ? self.targetRef.__namespace__ : '') ==
                     (has(oldSelf.targetRef.__namespace__) ? oldSelf.targetRef.__namespace__ : ''))
                   message: >-
-                    spec.targetRef cannot be changed once it is set: plans and votes rest on it; create another Incident for
-                    another target
+                    spec.targetRef cannot be changed once it is set: plans and votes depend on it; create another Incident
+                    for another target
                 - rule: >-
                     !has(oldSelf.approval) || (has(self.approval) && (self.approval == oldSelf.approval || self.approval.planDigest
                     != oldSelf.approval.planDigest))
                   message: >-
-                    spec.approval cannot be changed or removed once this plan is decided about; to take back what was done
-                    use spec.undo (kubectl incident undo)
+                    spec.approval cannot be changed or removed once this plan is decided; to revert the plan use spec.undo
+                    (kubectl incident undo)
                 - rule: >-
                     !has(oldSelf.undo) || (has(self.undo) && (self.undo == oldSelf.undo || self.undo.planDigest != oldSelf.undo.planDigest))
-                  message: spec.undo cannot be changed or removed once this plan's undo is asked for
+                  message: spec.undo cannot be changed or removed once this plan's undo is requested
               properties:
                 alerts:
-                  description: The alerts that this Incident is about.
+                  description: The alerts grouped into this Incident.
                   type: array
                   maxItems: 50
                   x-kubernetes-list-type: map
@@ -137,7 +137,7 @@ spec:
                         type: string
                         maxLength: 256
                       status:
-                        description: As Alertmanager writes it.
+                        description: Alert status as reported by Alertmanager.
                         type: string
                         enum: [firing, resolved]
                       labels:
@@ -151,11 +151,11 @@ spec:
                         maxProperties: 32
                         additionalProperties: {type: string, maxLength: 1024}
                       startsAt:
-                        description: When it began to fire.
+                        description: Time the alert started firing.
                         type: string
                         format: date-time
                       endsAt:
-                        description: When it was resolved.
+                        description: Time the alert resolved.
                         type: string
                         format: date-time
                       generatorURL:
@@ -163,8 +163,7 @@ spec:
                         type: string
                         maxLength: 1024
                 omittedAlerts:
-                  description: >-
-                    Alerts that belong here and are only counted: beyond the list's bound, or truncated by Alertmanager.
+                  description: Number of further alerts that exceeded the list's limit or were truncated by Alertmanager.
                   type: integer
                   minimum: 0
                 severity:
@@ -174,8 +173,7 @@ spec:
                   default: Warning
                 targetRef:
                   description: >-
-                    The workload, node or volume that it is about. Left out when no alert names one: then the Incident is
-                    diagnosed and escalated.
+                    The affected workload, node or volume. If no alert names one, the Incident is diagnosed and escalated.
                   type: object
                   x-kubernetes-map-type: atomic
                   x-kubernetes-validations:
@@ -184,15 +182,15 @@ spec:
                   required: [apiVersion, kind, name]
                   properties:
                     apiVersion:
-                      description: For example apps/v1.
+                      description: API version of the object, for example apps/v1.
                       type: string
                       maxLength: 256
                     kind:
-                      description: For example Deployment.
+                      description: Kind of the object, for example Deployment.
                       type: string
                       maxLength: 256
                     namespace:
-                      description: Namespace of the object; left out for a cluster-level object such as a Node.
+                      description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
                       type: string
                       maxLength: 256
                     name:
@@ -200,7 +198,7 @@ spec:
                       type: string
                       maxLength: 256
                     uid:
-                      description: 'Pins one incarnation: an object of the same name with another UID is another object.'
+                      description: UID of the object, which distinguishes it from a recreated object of the same name.
                       type: string
                       maxLength: 256
                     generation:
@@ -208,7 +206,7 @@ spec:
                       type: integer
                       format: int64
                 description:
-                  description: For people.
+                  description: Human-readable description of the problem.
                   type: string
                   maxLength: 8192
                 groupKey:
@@ -216,19 +214,19 @@ spec:
                   type: string
                   maxLength: 1024
                 predicted:
-                  description: 'Nothing fires yet: a forecast says that it will.'
+                  description: True if the Incident comes from a forecast and no alert is firing yet.
                   type: boolean
                 storm:
-                  description: Stands for an alert storm of the namespace.
+                  description: True if the Incident represents an alert storm in its namespace.
                   type: boolean
                 approval:
-                  description: A person's decision about one plan (kubectl incident approve, or reject).
+                  description: A user's decision on a plan (kubectl incident approve or reject).
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [approver, decision, planDigest]
                   properties:
                     planDigest:
-                      description: 'Digest of the plan that is decided about: status.plan.digest.'
+                      description: Digest of the plan, from status.plan.digest.
                       type: string
                       pattern: ^sha256:[0-9a-f]{64}$
                     decision:
@@ -236,95 +234,92 @@ spec:
                       type: string
                       pattern: ^(Approve|Reject)$
                     approver:
-                      description: User name of who decides. Admission refuses any other than the one who asks.
+                      description: Name of the deciding user. Must match the authenticated user.
                       type: string
                       maxLength: 256
                     reason:
-                      description: Why, for the record.
+                      description: Reason for the decision, for the audit trail.
                       type: string
                       maxLength: 1024
                 undo:
-                  description: A person's wish to take back what was done (kubectl incident undo).
+                  description: A user's request to undo an executed plan (kubectl incident undo).
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [planDigest, requester]
                   properties:
                     planDigest:
-                      description: Digest of the plan whose effect is to be taken back.
+                      description: Digest of the plan to undo.
                       type: string
                       pattern: ^sha256:[0-9a-f]{64}$
                     requester:
-                      description: User name of who asks. Admission refuses any other.
+                      description: Name of the requesting user. Must match the authenticated user.
                       type: string
                       maxLength: 256
                     reason:
-                      description: Why, for the record.
+                      description: Reason for the request, for the audit trail.
                       type: string
                       maxLength: 1024
                 claim:
-                  description: >-
-                    A person works on it, and the operator looks on: it goes on to diagnose and to propose, and changes nothing
-                    (kubectl incident claim).
+                  description: Set while a user handles the Incident (kubectl incident claim).
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [at, by]
                   properties:
                     by:
-                      description: User name of who took it over. Admission refuses any other than the one who asks.
+                      description: Name of the claiming user. Must match the authenticated user.
                       type: string
                       maxLength: 256
                     at:
-                      description: When.
+                      description: Time of the claim.
                       type: string
                       format: date-time
                 snooze:
-                  description: Reminders and steps of escalation wait (kubectl incident snooze). Nothing else does.
+                  description: Pauses reminders and escalation steps (kubectl incident snooze). Remediation continues.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [by, until]
                   properties:
                     by:
-                      description: User name of who asked for it. Admission refuses any other than the one who asks.
+                      description: Name of the requesting user. Must match the authenticated user.
                       type: string
                       maxLength: 256
                     until:
-                      description: When they go on.
+                      description: Time at which reminders and escalation resume.
                       type: string
                       format: date-time
             status:
               description: >-
-                What was said, decided and done. Written by the coordinator only, but for execution, which the executor alone
-                writes.
+                Diagnosis, decisions and results. The executor writes execution; the coordinator writes all other fields.
               type: object
               default: {phase: Pending}
               properties:
                 observedGeneration:
-                  description: metadata.generation that status is about.
+                  description: The metadata.generation that this status reflects.
                   type: integer
                   format: int64
                 phase:
-                  description: Where the Incident stands. For people; machines read the conditions.
+                  description: Current lifecycle phase, for display. Automation should read the conditions.
                   type: string
                   enum: [Pending, Diagnosing, Planning, Voting, AwaitingApproval, Executing, Verifying, RollingBack, Resolved,
                     Escalated, Closed]
                 outcome:
-                  description: How it ended; left out while it has not.
+                  description: Final result. Omitted while the Incident is open.
                   type: string
                   enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired, Escalated]
                 message:
-                  description: The latest news in one sentence.
+                  description: One-sentence summary of the current state.
                   type: string
                   maxLength: 1024
                 startedAt:
-                  description: When the coordinator took it up.
+                  description: Time the coordinator started processing the Incident.
                   type: string
                   format: date-time
                 finishedAt:
-                  description: When it ended.
+                  description: Time the Incident finished.
                   type: string
                   format: date-time
                 deadline:
-                  description: When the current phase is given up.
+                  description: Time at which the current phase times out.
                   type: string
                   format: date-time
                 conditions:
@@ -339,7 +334,7 @@ spec:
                     required: [lastTransitionTime, reason, status, type]
                     properties:
                       type:
-                        description: What it is about, for example Resolved.
+                        description: Condition type, for example Resolved.
                         type: string
                         maxLength: 256
                       status:
@@ -347,15 +342,15 @@ spec:
                         type: string
                         pattern: ^(True|False|Unknown)$
                       reason:
-                        description: CamelCase reason; the Event of the same transition has the same one.
+                        description: CamelCase reason, also used in the transition's Event.
                         type: string
                         maxLength: 256
                       message:
-                        description: For people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 1024
                       observedGeneration:
-                        description: metadata.generation that the condition is about.
+                        description: The metadata.generation that this condition reflects.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -386,13 +381,13 @@ spec:
                   type: string
                   maxLength: 256
                 cascade:
-                  description: The open Incident that this one is an effect of, and waits, or waited, for.
+                  description: The root Incident that caused this one, and that this one waits or waited for.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [incident, since]
                   properties:
                     incident:
-                      description: Namespace/name of the root's Incident.
+                      description: Namespace/name of the root Incident.
                       type: string
                       maxLength: 256
                     since:
@@ -400,11 +395,11 @@ spec:
                       type: string
                       format: date-time
                     message:
-                      description: 'Why: the chain from one target to the other.'
+                      description: The dependency chain between the two targets.
                       type: string
                       maxLength: 1024
                 assessment:
-                  description: What detection said.
+                  description: The detection agent's assessment.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [severity, state]
@@ -414,32 +409,32 @@ spec:
                       type: string
                       enum: [Assessment]
                     state:
-                      description: Whether the symptom is there. Unknown when it could not be read.
+                      description: Whether the symptom is present. Unknown when it could not be read.
                       type: string
                       enum: [Firing, Flapping, Gone, Unknown]
                     severity:
-                      description: Severity as detection sees it.
+                      description: Severity as assessed by the detection agent.
                       type: string
                       enum: [Critical, Warning, Info]
                     storm:
                       description: Part of an alert storm.
                       type: boolean
                     target:
-                      description: The workload as detection sees it.
+                      description: The workload identified by the detection agent.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [apiVersion, kind, name]
                       properties:
                         apiVersion:
-                          description: For example apps/v1.
+                          description: API version of the object, for example apps/v1.
                           type: string
                           maxLength: 256
                         kind:
-                          description: For example Deployment.
+                          description: Kind of the object, for example Deployment.
                           type: string
                           maxLength: 256
                         namespace:
-                          description: Namespace of the object; left out for a cluster-level object such as a Node.
+                          description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
                           type: string
                           maxLength: 256
                         name:
@@ -448,7 +443,7 @@ spec:
                           maxLength: 256
                         uid:
                           description: >-
-                            Pins one incarnation: an object of the same name with another UID is another object.
+                            UID of the object, which distinguishes it from a recreated object of the same name.
                           type: string
                           maxLength: 256
                         generation:
@@ -456,11 +451,11 @@ spec:
                           type: integer
                           format: int64
                     message:
-                      description: For people.
+                      description: Human-readable details.
                       type: string
                       maxLength: 1024
                     evidence:
-                      description: The facts that it rests on.
+                      description: Supporting evidence.
                       type: array
                       maxItems: 12
                       x-kubernetes-list-type: atomic
@@ -480,11 +475,11 @@ spec:
                             type: string
                             maxLength: 1024
                           path:
-                            description: Field path inside of the object, the event's reason, or which line of the log.
+                            description: Field path in the object, the Event's reason, or the log line number.
                             type: string
                             maxLength: 1024
                           value:
-                            description: 'What stood there: the field''s value, the number with its unit, the log line.'
+                            description: The observed field value, measurement with unit, or log line.
                             type: string
                             maxLength: 1024
                           resourceVersion:
@@ -492,7 +487,7 @@ spec:
                             type: string
                             maxLength: 256
                 hypotheses:
-                  description: What diagnosis said, best first.
+                  description: The diagnosis agent's hypotheses, most likely first.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: atomic
@@ -525,15 +520,15 @@ spec:
                         required: [apiVersion, kind, name]
                         properties:
                           apiVersion:
-                            description: For example apps/v1.
+                            description: API version of the object, for example apps/v1.
                             type: string
                             maxLength: 256
                           kind:
-                            description: For example Deployment.
+                            description: Kind of the object, for example Deployment.
                             type: string
                             maxLength: 256
                           namespace:
-                            description: Namespace of the object; left out for a cluster-level object such as a Node.
+                            description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
                             type: string
                             maxLength: 256
                           name:
@@ -542,7 +537,7 @@ spec:
                             maxLength: 256
                           uid:
                             description: >-
-                              Pins one incarnation: an object of the same name with another UID is another object.
+                              UID of the object, which distinguishes it from a recreated object of the same name.
                             type: string
                             maxLength: 256
                           generation:
@@ -550,16 +545,16 @@ spec:
                             type: integer
                             format: int64
                       confidence:
-                        description: 0-100.
+                        description: Confidence in percent.
                         type: integer
                         minimum: 0
                         maximum: 100
                       summary:
-                        description: For people, one sentence.
+                        description: One-sentence summary of the cause.
                         type: string
                         maxLength: 1024
                       evidence:
-                        description: The facts that it rests on.
+                        description: Supporting evidence.
                         type: array
                         maxItems: 12
                         x-kubernetes-list-type: atomic
@@ -579,11 +574,11 @@ spec:
                               type: string
                               maxLength: 1024
                             path:
-                              description: Field path inside of the object, the event's reason, or which line of the log.
+                              description: Field path in the object, the Event's reason, or the log line number.
                               type: string
                               maxLength: 1024
                             value:
-                              description: 'What stood there: the field''s value, the number with its unit, the log line.'
+                              description: The observed field value, measurement with unit, or log line.
                               type: string
                               maxLength: 1024
                             resourceVersion:
@@ -596,17 +591,17 @@ spec:
                         maxProperties: 32
                         additionalProperties: {type: string, maxLength: 256}
                       analyser:
-                        description: The question of the diagnosis whose rules found it.
+                        description: Name of the analyser that produced the hypothesis.
                         type: string
                         maxLength: 256
                 gaps:
-                  description: What could not be read, and so is not known.
+                  description: Evidence that could not be read.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   items: {type: string, maxLength: 1024}
                 forecast:
-                  description: What prediction said.
+                  description: The prediction agent's forecast.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [abstained]
@@ -616,18 +611,18 @@ spec:
                       type: string
                       enum: [Forecast]
                     abstained:
-                      description: True when there were too few points; message says how many.
+                      description: True if there were too few samples for a forecast; message gives the count.
                       type: boolean
                     series:
                       description: The series that drives the forecast.
                       type: string
                       maxLength: 1024
                     current:
-                      description: Its value now, with the unit.
+                      description: Current value of the series, with its unit.
                       type: string
                       maxLength: 256
                     limit:
-                      description: The value at which it is exhausted, with the unit.
+                      description: The value at which the resource is exhausted, with its unit.
                       type: string
                       maxLength: 256
                     slopePerHour:
@@ -636,8 +631,7 @@ spec:
                       maxLength: 256
                     exhaustionSeconds:
                       description: >-
-                        Best estimate of the time to exhaustion, in seconds from the statement; left out when there is none
-                        ahead.
+                        Estimated seconds from the statement until exhaustion. Omitted if no exhaustion is forecast.
                       type: integer
                     exhaustionLowSeconds:
                       description: Lower end of the interval, in seconds.
@@ -646,11 +640,11 @@ spec:
                       description: Upper end of the interval, in seconds.
                       type: integer
                     message:
-                      description: For people.
+                      description: Human-readable details.
                       type: string
                       maxLength: 1024
                     evidence:
-                      description: The facts that it rests on.
+                      description: Supporting evidence.
                       type: array
                       maxItems: 12
                       x-kubernetes-list-type: atomic
@@ -670,11 +664,11 @@ spec:
                             type: string
                             maxLength: 1024
                           path:
-                            description: Field path inside of the object, the event's reason, or which line of the log.
+                            description: Field path in the object, the Event's reason, or the log line number.
                             type: string
                             maxLength: 1024
                           value:
-                            description: 'What stood there: the field''s value, the number with its unit, the log line.'
+                            description: The observed field value, measurement with unit, or log line.
                             type: string
                             maxLength: 1024
                           resourceVersion:
@@ -682,7 +676,7 @@ spec:
                             type: string
                             maxLength: 256
                 story:
-                  description: 'What communication said: the account for people.'
+                  description: The communication agent's human-readable summary.
                   type: string
                   maxLength: 8192
                 mode:
@@ -694,30 +688,29 @@ spec:
                   type: string
                   maxLength: 256
                 planningSerial:
-                  description: Raised each time that new plans are asked for.
+                  description: Incremented each time new plans are requested.
                   type: integer
                   minimum: 0
                 doubts:
-                  description: >-
-                    Cause/runbook for each that failed more often than it helped: against that cause others come first.
+                  description: Cause/runbook pairs that failed more often than they helped.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
                   items: {type: string, maxLength: 256}
                 doubted:
-                  description: The Runbooks of doubts that are doubted against a cause of this Incident.
+                  description: The Runbooks in doubts that apply to a cause of this Incident.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: atomic
                   items: {type: string, maxLength: 256}
                 plan:
-                  description: The plan that is voted on, awaits approval, or was carried out.
+                  description: 'The current plan: under vote, awaiting approval or executed.'
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [cause, issuedAt, object, risk, runbook, steps]
                   properties:
                     digest:
-                      description: SHA-256 over the canonical JSON of all else but summary.
+                      description: SHA-256 of the canonical JSON of all other fields except summary.
                       type: string
                       pattern: ^(sha256:[0-9a-f]{64})?$
                     incidentUid:
@@ -725,15 +718,16 @@ spec:
                       type: string
                       maxLength: 256
                     issuedAt:
-                      description: 'Argument of the actions: whoever recomputes the steps with it must get the same ones.'
+                      description: >-
+                        Time the plan was created. An input to the actions, so that steps can be recomputed exactly.
                       type: string
                       format: date-time
                     runbook:
-                      description: Name of the Runbook that it comes from.
+                      description: Name of the source Runbook.
                       type: string
                       maxLength: 256
                     cause:
-                      description: The cause that it acts on.
+                      description: The cause that the plan addresses.
                       type: string
                       enum: [QuotaExceeded, ServiceAccountMissing, PodSecurityRefused, AdmissionRefused, NamespaceTerminating,
                         UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
@@ -756,15 +750,15 @@ spec:
                       required: [apiVersion, kind, name]
                       properties:
                         apiVersion:
-                          description: For example apps/v1.
+                          description: API version of the object, for example apps/v1.
                           type: string
                           maxLength: 256
                         kind:
-                          description: For example Deployment.
+                          description: Kind of the object, for example Deployment.
                           type: string
                           maxLength: 256
                         namespace:
-                          description: Namespace of the object; left out for a cluster-level object such as a Node.
+                          description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
                           type: string
                           maxLength: 256
                         name:
@@ -773,7 +767,7 @@ spec:
                           maxLength: 256
                         uid:
                           description: >-
-                            Pins one incarnation: an object of the same name with another UID is another object.
+                            UID of the object, which distinguishes it from a recreated object of the same name.
                           type: string
                           maxLength: 256
                         generation:
@@ -796,7 +790,7 @@ spec:
                             type: string
                             maxLength: 256
                           action:
-                            description: Entry of the catalogue.
+                            description: Name of the action.
                             type: string
                             enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                               UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
@@ -808,15 +802,15 @@ spec:
                             required: [apiVersion, kind, name]
                             properties:
                               apiVersion:
-                                description: For example apps/v1.
+                                description: API version of the object, for example apps/v1.
                                 type: string
                                 maxLength: 256
                               kind:
-                                description: For example Deployment.
+                                description: Kind of the object, for example Deployment.
                                 type: string
                                 maxLength: 256
                               namespace:
-                                description: Namespace of the object; left out for a cluster-level object such as a Node.
+                                description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
                                 type: string
                                 maxLength: 256
                               name:
@@ -825,7 +819,7 @@ spec:
                                 maxLength: 256
                               uid:
                                 description: >-
-                                  Pins one incarnation: an object of the same name with another UID is another object.
+                                  UID of the object, which distinguishes it from a recreated object of the same name.
                                 type: string
                                 maxLength: 256
                               generation:
@@ -833,21 +827,20 @@ spec:
                                 type: integer
                                 format: int64
                           parameters:
-                            description: What the action was asked to do.
+                            description: Parameters of the action.
                             type: object
                             maxProperties: 16
                             additionalProperties: {type: string, maxLength: 256}
                           verb:
-                            description: >-
-                              What the executor asks of the API server; None writes nothing and asks people instead.
+                            description: Type of API request. None writes nothing and escalates instead.
                             type: string
                             enum: [Patch, Create, Delete, Evict, None]
                           subresource:
-                            description: For example resize.
+                            description: Subresource to write, for example resize.
                             type: string
                             maxLength: 256
                           operations:
-                            description: JSON Patch to carry out.
+                            description: The JSON Patch to apply.
                             type: array
                             maxItems: 32
                             x-kubernetes-list-type: atomic
@@ -869,7 +862,7 @@ spec:
                                   type: string
                                   maxLength: 32768
                           preImage:
-                            description: Values of the fields to be changed, before.
+                            description: Values of the affected fields before the write.
                             type: array
                             maxItems: 32
                             x-kubernetes-list-type: atomic
@@ -887,16 +880,16 @@ spec:
                                   type: string
                                   maxLength: 32768
                           undo:
-                            description: How it is taken back.
+                            description: How to undo the step.
                             type: object
                             x-kubernetes-map-type: atomic
                             required: [possible]
                             properties:
                               possible:
-                                description: Whether the step can be taken back.
+                                description: Whether the step can be undone.
                                 type: boolean
                               reason:
-                                description: Why not, when it cannot.
+                                description: Why the step cannot be undone.
                                 type: string
                                 maxLength: 1024
                               operations:
@@ -926,26 +919,28 @@ spec:
                             type: string
                             enum: [Low, Medium, High]
                           summary:
-                            description: For people.
+                            description: Human-readable details.
                             type: string
                             maxLength: 1024
                     verification:
-                      description: How success is measured.
+                      description: How the fix is verified.
                       type: object
                       x-kubernetes-map-type: atomic
                       properties:
                         windowSeconds:
-                          description: For how long success is measured, in seconds.
+                          description: Length of the verification window in seconds.
                           type: integer
                           minimum: 5
                           maximum: 7200
                         settleSeconds:
-                          description: Not judged during this time after the write, unless it fails for good; in seconds.
+                          description: >-
+                            Grace period after the write, in seconds. Only a permanent failure ends verification during this
+                            time.
                           type: integer
                           minimum: 0
                           maximum: 3600
                         pollSeconds:
-                          description: How often it is measured, in seconds.
+                          description: Interval between checks in seconds.
                           type: integer
                           minimum: 1
                           maximum: 600
@@ -956,7 +951,8 @@ spec:
                           description: The alert must have stopped firing.
                           type: boolean
                         promql:
-                          description: Queries that must hold as well. No sample is Inconclusive, never Pass.
+                          description: >-
+                            Additional PromQL checks that must pass. An empty result is Inconclusive, never Pass.
                           type: array
                           maxItems: 8
                           x-kubernetes-list-type: atomic
@@ -987,10 +983,10 @@ spec:
                       type: string
                       enum: [Low, Medium, High]
                     proposalOnly:
-                      description: 'True for a GitOps-owned target: the plan is shown to people and never executed.'
+                      description: 'True for a GitOps-managed target: the plan is recommended but never executed.'
                       type: boolean
                     proposalReason:
-                      description: Why it is a proposal only.
+                      description: Why the plan is only a proposal.
                       type: string
                       maxLength: 1024
                     approvalReason:
@@ -1062,7 +1058,7 @@ spec:
                           x-kubernetes-list-type: atomic
                           items: {type: string, maxLength: 256}
                     summary:
-                      description: For people; not part of the digest.
+                      description: Human-readable summary. Not included in the digest.
                       type: string
                       maxLength: 8192
                 rejectedPlans:
@@ -1092,7 +1088,7 @@ spec:
                   type: string
                   maxLength: 256
                 consensus:
-                  description: The current round of votes, and the ones before.
+                  description: The current voting round and the history of earlier rounds.
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
@@ -1106,7 +1102,7 @@ spec:
                       type: string
                       maxLength: 256
                     members:
-                      description: Everybody who can vote in this round; fixed while it is open.
+                      description: All agents eligible to vote. Fixed while the round is open.
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: map
@@ -1121,34 +1117,35 @@ spec:
                             type: string
                             maxLength: 256
                           role:
-                            description: Its role.
+                            description: Role of the Agent.
                             type: string
                             maxLength: 256
                           keyIds:
-                            description: Its keys that count in this round.
+                            description: IDs of the agent's keys that are valid in this round.
                             type: array
                             maxItems: 4
                             x-kubernetes-list-type: atomic
                             items: {type: string, maxLength: 256}
                           quarantined:
-                            description: A quarantined member counts in n, and its vote does not count.
+                            description: >-
+                              A quarantined member is included when computing the quorum, but its vote is ignored.
                             type: boolean
                     faults:
-                      description: 'f: how many Byzantine members are tolerated.'
+                      description: Number of Byzantine members tolerated (f).
                       type: integer
                     quorum:
-                      description: Equal votes that decide.
+                      description: Number of matching votes required for a decision.
                       type: integer
                     openedAt:
                       description: When the round was opened.
                       type: string
                       format: date-time
                     deadline:
-                      description: When it expires.
+                      description: Time the round expires.
                       type: string
                       format: date-time
                     decision:
-                      description: How the round stands.
+                      description: State of the round.
                       type: string
                       enum: [Open, Certified, Rejected, Expired, Stale, Outdated]
                     votes:
@@ -1167,7 +1164,7 @@ spec:
                             type: string
                             maxLength: 256
                           role:
-                            description: Its role.
+                            description: Role of the Agent.
                             type: string
                             maxLength: 256
                           decision:
@@ -1179,19 +1176,19 @@ spec:
                             type: string
                             maxLength: 256
                           message:
-                            description: For people.
+                            description: Human-readable details.
                             type: string
                             maxLength: 1024
                           at:
-                            description: When it was signed.
+                            description: Time the vote was signed.
                             type: string
                             format: date-time
                           envelope:
-                            description: 'DSSE envelope as JSON text: the proof.'
+                            description: The signed DSSE envelope as JSON text.
                             type: string
                             maxLength: 65536
                     certificate:
-                      description: The proof of the quorum; kubectl incident verify checks it offline.
+                      description: Proof that a quorum approved the plan; kubectl incident verify checks it offline.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [envelopes, expiresAt, faults, incidentUid, issuedAt, members, planDigest, quorum, round]
@@ -1201,7 +1198,7 @@ spec:
                           type: string
                           maxLength: 256
                         round:
-                          description: The round.
+                          description: Round number.
                           type: integer
                           minimum: 1
                           maximum: 16
@@ -1210,7 +1207,7 @@ spec:
                           type: string
                           maxLength: 256
                         members:
-                          description: Everybody who could vote in the round.
+                          description: All agents eligible to vote in the round.
                           type: array
                           maxItems: 64
                           x-kubernetes-list-type: map
@@ -1225,30 +1222,31 @@ spec:
                                 type: string
                                 maxLength: 256
                               role:
-                                description: Its role.
+                                description: Role of the Agent.
                                 type: string
                                 maxLength: 256
                               keyIds:
-                                description: Its keys that count in this round.
+                                description: IDs of the agent's keys that are valid in this round.
                                 type: array
                                 maxItems: 4
                                 x-kubernetes-list-type: atomic
                                 items: {type: string, maxLength: 256}
                               quarantined:
-                                description: A quarantined member counts in n, and its vote does not count.
+                                description: >-
+                                  A quarantined member is included when computing the quorum, but its vote is ignored.
                                 type: boolean
                         faults:
-                          description: 'f: how many Byzantine members are tolerated.'
+                          description: Number of Byzantine members tolerated (f).
                           type: integer
                         quorum:
-                          description: Votes that were needed.
+                          description: Number of approvals required.
                           type: integer
                         issuedAt:
-                          description: When it was drawn up.
+                          description: Time the certificate was issued.
                           type: string
                           format: date-time
                         expiresAt:
-                          description: 'Not valid from then on: the earliest end of its votes.'
+                          description: Expiry of the certificate, which is the earliest expiry of its votes.
                           type: string
                           format: date-time
                         envelopes:
@@ -1258,7 +1256,7 @@ spec:
                           x-kubernetes-list-type: atomic
                           items: {type: string, maxLength: 65536}
                     history:
-                      description: The rounds before.
+                      description: Earlier rounds.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: map
@@ -1269,58 +1267,57 @@ spec:
                         required: [approvals, decision, planDigest, rejections, round]
                         properties:
                           round:
-                            description: The round.
+                            description: Round number.
                             type: integer
                           planDigest:
                             description: Digest of the plan that was voted on.
                             type: string
                             maxLength: 256
                           runbook:
-                            description: Name of its Runbook.
+                            description: Name of the plan's Runbook.
                             type: string
                             maxLength: 256
                           decision:
-                            description: How it ended.
+                            description: Result of the round.
                             type: string
                             enum: [Open, Certified, Rejected, Expired, Stale, Outdated]
                           approvals:
-                            description: Votes for it.
+                            description: Number of approving votes.
                             type: integer
                           rejections:
-                            description: Votes against it.
+                            description: Number of rejecting votes.
                             type: integer
                           message:
-                            description: For people.
+                            description: Human-readable details.
                             type: string
                             maxLength: 1024
                 approval:
-                  description: What is awaited from a person, or what was decided.
+                  description: The state of the approval request.
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     required:
-                      description: A person must approve.
+                      description: Whether the plan requires a user's approval.
                       type: boolean
                     planDigest:
-                      description: The plan to decide about.
+                      description: Digest of the plan to approve or reject.
                       type: string
                       maxLength: 256
                     expiresAt:
-                      description: Without a decision until then, nothing is done.
+                      description: Approval deadline. An expired plan is not executed.
                       type: string
                       format: date-time
                     decidedBy:
-                      description: Who decided.
+                      description: The user who approved or rejected the plan.
                       type: string
                       maxLength: 256
                 execution:
-                  description: What was written to the cluster. Written by the executor only.
+                  description: The changes made to the cluster. Written only by the executor.
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     attempts:
-                      description: >-
-                        Every certified plan that was taken up, also those that were refused or changed nothing.
+                      description: All execution attempts, including those that were refused or changed nothing.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: map
@@ -1335,7 +1332,7 @@ spec:
                             type: string
                             maxLength: 256
                           round:
-                            description: Round that certified it.
+                            description: The round that certified the plan.
                             type: integer
                           planDigest:
                             description: Digest of the plan.
@@ -1346,15 +1343,15 @@ spec:
                             type: string
                             maxLength: 256
                           startedAt:
-                            description: When its intent was recorded.
+                            description: Time the intent was recorded.
                             type: string
                             format: date-time
                           finishedAt:
-                            description: When it ended.
+                            description: Time the attempt finished.
                             type: string
                             format: date-time
                           outcome:
-                            description: What became of it.
+                            description: Result of the attempt.
                             type: string
                             enum: [Intended, Applied, NoOp, Refused, Failed, Undoing, Undone, UndoFailed]
                           reason:
@@ -1362,7 +1359,7 @@ spec:
                             type: string
                             maxLength: 256
                           message:
-                            description: For people.
+                            description: Human-readable details.
                             type: string
                             maxLength: 1024
                           steps:
@@ -1381,7 +1378,7 @@ spec:
                                   type: string
                                   maxLength: 256
                                 action:
-                                  description: Entry of the catalogue.
+                                  description: Name of the action.
                                   type: string
                                   enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod,
                                     CordonNode, UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod,
@@ -1393,16 +1390,16 @@ spec:
                                   required: [apiVersion, kind, name]
                                   properties:
                                     apiVersion:
-                                      description: For example apps/v1.
+                                      description: API version of the object, for example apps/v1.
                                       type: string
                                       maxLength: 256
                                     kind:
-                                      description: For example Deployment.
+                                      description: Kind of the object, for example Deployment.
                                       type: string
                                       maxLength: 256
                                     namespace:
                                       description: >-
-                                        Namespace of the object; left out for a cluster-level object such as a Node.
+                                        Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
                                       type: string
                                       maxLength: 256
                                     name:
@@ -1411,7 +1408,7 @@ spec:
                                       maxLength: 256
                                     uid:
                                       description: >-
-                                        Pins one incarnation: an object of the same name with another UID is another object.
+                                        UID of the object, which distinguishes it from a recreated object of the same name.
                                       type: string
                                       maxLength: 256
                                     generation:
@@ -1419,15 +1416,15 @@ spec:
                                       type: integer
                                       format: int64
                                 verb:
-                                  description: What is asked of the API server.
+                                  description: Type of API request.
                                   type: string
                                   enum: [Patch, Create, Delete, Evict, None]
                                 subresource:
-                                  description: For example resize.
+                                  description: Subresource to write, for example resize.
                                   type: string
                                   maxLength: 256
                                 operations:
-                                  description: JSON Patch that is carried out.
+                                  description: The JSON Patch to apply.
                                   type: array
                                   maxItems: 32
                                   x-kubernetes-list-type: atomic
@@ -1449,7 +1446,7 @@ spec:
                                         type: string
                                         maxLength: 32768
                                 preImage:
-                                  description: Values of the changed fields before.
+                                  description: Values of the changed fields before the write.
                                   type: array
                                   maxItems: 32
                                   x-kubernetes-list-type: atomic
@@ -1467,7 +1464,7 @@ spec:
                                         type: string
                                         maxLength: 32768
                                 undoOperations:
-                                  description: JSON Patch that takes it back.
+                                  description: The JSON Patch that undoes the step.
                                   type: array
                                   maxItems: 32
                                   x-kubernetes-list-type: atomic
@@ -1489,10 +1486,11 @@ spec:
                                         type: string
                                         maxLength: 32768
                                 undoPossible:
-                                  description: Whether it can be taken back.
+                                  description: Whether the step can be undone.
                                   type: boolean
                                 outcome:
-                                  description: 'Intended: recorded before the write, outcome not yet known.'
+                                  description: >-
+                                    Result of the step. Intended is recorded before the write, while the result is unknown.
                                   type: string
                                   enum: [Intended, Applied, NoOp, Refused, Failed, Undoing, Undone, UndoFailed]
                                 reason:
@@ -1500,7 +1498,7 @@ spec:
                                   type: string
                                   maxLength: 256
                                 message:
-                                  description: For people.
+                                  description: Human-readable details.
                                   type: string
                                   maxLength: 1024
                                 intendedAt:
@@ -1516,8 +1514,7 @@ spec:
                                   type: string
                                   maxLength: 256
                                 resultGeneration:
-                                  description: >-
-                                    metadata.generation right after the write: tells our own change from a later one.
+                                  description: metadata.generation just after the write, used to detect later changes.
                                   type: integer
                                   format: int64
                                 revertedBy:
@@ -1531,14 +1528,14 @@ spec:
                                   maxLength: 256
                           fingerprints:
                             description: >-
-                              Alert fingerprints at the time: the loop detector's key together with the runbook.
+                              Alert fingerprints at the time of the attempt. Used with the Runbook name to detect remediation
+                              loops.
                             type: array
                             maxItems: 50
                             x-kubernetes-list-type: atomic
                             items: {type: string, maxLength: 256}
                     guards:
-                      description: >-
-                        What the guards found at the last check. One that said yes and nothing else is left out.
+                      description: The latest guard results. Guards that passed without a message are omitted.
                       type: array
                       maxItems: 32
                       x-kubernetes-list-type: map
@@ -1553,44 +1550,45 @@ spec:
                             type: string
                             maxLength: 256
                           allowed:
-                            description: What it said.
+                            description: Whether the guard allowed the plan.
                             type: boolean
                           reason:
                             description: CamelCase reason.
                             type: string
                             maxLength: 256
                           message:
-                            description: What was found and what to do.
+                            description: The guard's finding and the next step.
                             type: string
                             maxLength: 1024
                     waitingUntil:
-                      description: A guard that passes with time (cooldown, budget, freeze window) refuses until then.
+                      description: >-
+                        Time until which a time-based guard (cooldown, budget, freeze window) defers execution.
                       type: string
                       format: date-time
                 verification:
-                  description: The measurement of the last attempt.
+                  description: Verification of the latest attempt.
                   type: object
                   x-kubernetes-map-type: atomic
                   properties:
                     attemptId:
-                      description: The attempt that is measured.
+                      description: ID of the attempt being verified.
                       type: string
                       maxLength: 256
                     startedAt:
-                      description: When the measurement began.
+                      description: Time verification started.
                       type: string
                       format: date-time
                     deadline:
-                      description: End of the window.
+                      description: End of the verification window.
                       type: string
                       format: date-time
                     wellSince:
                       description: >-
-                        When the workload became healthy after the change; left out where that did not last for 90 seconds.
+                        Time the workload became healthy after the change. Omitted unless it stayed healthy for 90 seconds.
                       type: string
                       format: date-time
                     result:
-                      description: The verdict; left out while it is open.
+                      description: Overall result. Omitted while verification is in progress.
                       type: string
                       enum: [Pass, Fail, Inconclusive]
                     checks:
@@ -1608,11 +1606,11 @@ spec:
                             type: string
                             maxLength: 256
                           result:
-                            description: Missing data is Inconclusive, never Pass.
+                            description: Result of the check. Missing data is Inconclusive, never Pass.
                             type: string
                             enum: [Pass, Fail, Inconclusive]
                           message:
-                            description: What was found.
+                            description: Details of the result.
                             type: string
                             maxLength: 1024
                           reason:
@@ -1620,7 +1618,7 @@ spec:
                             type: string
                             maxLength: 256
                     message:
-                      description: For people.
+                      description: Human-readable details.
                       type: string
                       maxLength: 1024
                     undoChecked:
@@ -1628,7 +1626,7 @@ spec:
                       type: string
                       enum: [Pass, Fail, Inconclusive]
                 timeline:
-                  description: The story, in order.
+                  description: Events in chronological order.
                   type: array
                   maxItems: 64
                   x-kubernetes-list-type: atomic
@@ -1638,11 +1636,11 @@ spec:
                     required: [actor, at, reason]
                     properties:
                       at:
-                        description: When.
+                        description: Time of the event.
                         type: string
                         format: date-time
                       actor:
-                        description: 'Who: coordinator, executor, an agent or a person.'
+                        description: 'Source of the event: the coordinator, the executor, an agent or a user.'
                         type: string
                         maxLength: 256
                       reason:
@@ -1650,42 +1648,40 @@ spec:
                         type: string
                         maxLength: 256
                       message:
-                        description: What happened.
+                        description: Description of the event.
                         type: string
                         maxLength: 1024
                       serial:
                         description: >-
-                          Counts all entries of the Incident from 1. With its UID it names one for good; a full list drops
-                          some.
+                          Sequence number, starting at 1. Stays the same when other entries are dropped from a full timeline.
                         type: integer
                         minimum: 1
                       previousDigest:
-                        description: SHA-256 of the entry before, as canonical JSON.
+                        description: SHA-256 of the previous entry's canonical JSON.
                         type: string
                         maxLength: 256
                       phase:
-                        description: The phase that it led to, on the last entry of a write that sets one.
+                        description: The new phase. Set on the last entry of a status update that changes the phase.
                         type: string
                         enum: [Pending, Diagnosing, Planning, Voting, AwaitingApproval, Executing, Verifying, RollingBack,
                           Resolved, Escalated, Closed]
                       outcome:
-                        description: How the Incident ended with it.
+                        description: The outcome, if this entry finished the Incident.
                         type: string
                         enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired,
                           Escalated]
                 impact:
-                  description: What it cost. What is not known is left out, and no number is made up.
+                  description: Estimated impact of the Incident. Unknown values are omitted.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [since, until]
                   properties:
                     since:
-                      description: >-
-                        When users began to feel it, as far as that was measured; else when the first alert began to fire.
+                      description: Measured start of the user impact or, if unknown, the time the first alert fired.
                       type: string
                       format: date-time
                     until:
-                      description: When that ended, or when it was looked at last.
+                      description: End of the impact, or the time of the last measurement.
                       type: string
                       format: date-time
                     endUnconfirmed:
@@ -1694,193 +1690,190 @@ spec:
                         was not seen to recover.
                       type: boolean
                     minutes:
-                      description: For how long it was felt.
+                      description: Duration of the user impact.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [formula, high, low, source, unit, value]
                       properties:
                         value:
-                          description: The figure.
+                          description: The estimated value.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         low:
-                          description: It is no less than this.
+                          description: Lower bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         high:
-                          description: It is no more than this.
+                          description: Upper bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         unit:
-                          description: 'What is counted: min, users, % of the error budget, or a currency.'
+                          description: 'Unit: min, users, % of the error budget, or a currency.'
                           type: string
                           maxLength: 256
                         formula:
-                          description: How it was worked out, with the numbers.
+                          description: The calculation, with its input values.
                           type: string
                           maxLength: 1024
                         source:
-                          description: What it rests on.
+                          description: The data source.
                           type: string
                           maxLength: 256
                     failed:
-                      description: Which share of the requests of that time failed.
+                      description: Proportion of requests that failed during the impact.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [formula, high, low, source, unit, value]
                       properties:
                         value:
-                          description: The figure.
+                          description: The estimated value.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         low:
-                          description: It is no less than this.
+                          description: Lower bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         high:
-                          description: It is no more than this.
+                          description: Upper bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         unit:
-                          description: 'What is counted: min, users, % of the error budget, or a currency.'
+                          description: 'Unit: min, users, % of the error budget, or a currency.'
                           type: string
                           maxLength: 256
                         formula:
-                          description: How it was worked out, with the numbers.
+                          description: The calculation, with its input values.
                           type: string
                           maxLength: 1024
                         source:
-                          description: What it rests on.
+                          description: The data source.
                           type: string
                           maxLength: 256
                     users:
-                      description: How many people were hit.
+                      description: Number of affected users.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [formula, high, low, source, unit, value]
                       properties:
                         value:
-                          description: The figure.
+                          description: The estimated value.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         low:
-                          description: It is no less than this.
+                          description: Lower bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         high:
-                          description: It is no more than this.
+                          description: Upper bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         unit:
-                          description: 'What is counted: min, users, % of the error budget, or a currency.'
+                          description: 'Unit: min, users, % of the error budget, or a currency.'
                           type: string
                           maxLength: 256
                         formula:
-                          description: How it was worked out, with the numbers.
+                          description: The calculation, with its input values.
                           type: string
                           maxLength: 1024
                         source:
-                          description: What it rests on.
+                          description: The data source.
                           type: string
                           maxLength: 256
                     money:
-                      description: What it cost.
+                      description: Financial cost.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [formula, high, low, source, unit, value]
                       properties:
                         value:
-                          description: The figure.
+                          description: The estimated value.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         low:
-                          description: It is no less than this.
+                          description: Lower bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         high:
-                          description: It is no more than this.
+                          description: Upper bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         unit:
-                          description: 'What is counted: min, users, % of the error budget, or a currency.'
+                          description: 'Unit: min, users, % of the error budget, or a currency.'
                           type: string
                           maxLength: 256
                         formula:
-                          description: How it was worked out, with the numbers.
+                          description: The calculation, with its input values.
                           type: string
                           maxLength: 1024
                         source:
-                          description: What it rests on.
+                          description: The data source.
                           type: string
                           maxLength: 256
                     errorBudget:
-                      description: How much of the error budget it used up.
+                      description: Error budget consumed.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [formula, high, low, source, unit, value]
                       properties:
                         value:
-                          description: The figure.
+                          description: The estimated value.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         low:
-                          description: It is no less than this.
+                          description: Lower bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         high:
-                          description: It is no more than this.
+                          description: Upper bound.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         unit:
-                          description: 'What is counted: min, users, % of the error budget, or a currency.'
+                          description: 'Unit: min, users, % of the error budget, or a currency.'
                           type: string
                           maxLength: 256
                         formula:
-                          description: How it was worked out, with the numbers.
+                          description: The calculation, with its input values.
                           type: string
                           maxLength: 1024
                         source:
-                          description: What it rests on.
+                          description: The data source.
                           type: string
                           maxLength: 256
                     profile:
-                      description: Name of the ServiceProfile that says what a minute costs.
+                      description: Name of the ServiceProfile that supplied the cost per minute.
                       type: string
                       maxLength: 256
                     byHand:
-                      description: What that profile says of people who mend it on their own.
+                      description: The ServiceProfile's manual recovery baseline.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [basis, minutes]
                       properties:
                         minutes:
-                          description: From the first alert until all is well; half of the incidents took longer.
+                          description: Median minutes from the first alert to recovery.
                           type: string
                           pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                         basis:
                           description: >-
-                            Whose incidents these were, of what time, and where that is written. It stands beside what follows
-                            from it.
+                            Source of the baseline: which incidents, over what period. Shown with every derived estimate.
                           type: string
                           minLength: 1
                           maxLength: 256
                     unknown:
-                      description: What could not be worked out, and why.
+                      description: Values that could not be estimated, with reasons.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: atomic
                       items: {type: string, maxLength: 1024}
                 explanation:
                   description: >-
-                    What language models make of the evidence, after the end. Nothing is decided or done by it.
+                    Language model output, generated after the Incident finishes. It never affects decisions or actions.
                   type: object
                   x-kubernetes-map-type: atomic
                   required: [at, cost, inputTokens, milliseconds, model, outputTokens, prompt]
                   properties:
                     claims:
-                      description: >-
-                        At most two sentences about a cause that the rules do not know; none where nothing was said that cites
-                        evidence.
+                      description: Up to two sentences about a cause that the rules do not recognise.
                       type: array
                       maxItems: 2
                       x-kubernetes-list-type: atomic
@@ -1890,11 +1883,12 @@ spec:
                         required: [evidence, text]
                         properties:
                           text:
-                            description: As the model words it.
+                            description: The sentence as the model wrote it.
                             type: string
                             maxLength: 1024
                           evidence:
-                            description: What it rests on. That it exists is certain, not that it shows what is claimed.
+                            description: >-
+                              The cited evidence. Citations are checked to exist, but not to support the claim.
                             type: array
                             maxItems: 4
                             x-kubernetes-list-type: atomic
@@ -1914,13 +1908,11 @@ spec:
                                   type: string
                                   maxLength: 1024
                                 path:
-                                  description: >-
-                                    Field path inside of the object, the event's reason, or which line of the log.
+                                  description: Field path in the object, the Event's reason, or the log line number.
                                   type: string
                                   maxLength: 1024
                                 value:
-                                  description: >-
-                                    What stood there: the field's value, the number with its unit, the log line.
+                                  description: The observed field value, measurement with unit, or log line.
                                   type: string
                                   maxLength: 1024
                                 resourceVersion:
@@ -1928,11 +1920,11 @@ spec:
                                   type: string
                                   maxLength: 256
                     dropped:
-                      description: Sentences that were left out; answers has the reasons.
+                      description: Number of discarded sentences; see answers for the reasons.
                       type: integer
                       minimum: 0
                     hypotheses:
-                      description: Causes that a model supposes where the rules know none.
+                      description: Causes that a model suggests when the rules find none.
                       type: array
                       maxItems: 3
                       x-kubernetes-list-type: atomic
@@ -1942,11 +1934,12 @@ spec:
                         required: [cause, confidence, evidence, model, text]
                         properties:
                           text:
-                            description: As the model words it.
+                            description: The sentence as the model wrote it.
                             type: string
                             maxLength: 1024
                           evidence:
-                            description: What it rests on. That it exists is certain, not that it shows what is claimed.
+                            description: >-
+                              The cited evidence. Citations are checked to exist, but not to support the claim.
                             type: array
                             maxItems: 4
                             x-kubernetes-list-type: atomic
@@ -1966,13 +1959,11 @@ spec:
                                   type: string
                                   maxLength: 1024
                                 path:
-                                  description: >-
-                                    Field path inside of the object, the event's reason, or which line of the log.
+                                  description: Field path in the object, the Event's reason, or the log line number.
                                   type: string
                                   maxLength: 1024
                                 value:
-                                  description: >-
-                                    What stood there: the field's value, the number with its unit, the log line.
+                                  description: The observed field value, measurement with unit, or log line.
                                   type: string
                                   maxLength: 1024
                                 resourceVersion:
@@ -1980,7 +1971,7 @@ spec:
                                   type: string
                                   maxLength: 256
                           cause:
-                            description: One of those that the rules know.
+                            description: One of the built-in causes.
                             type: string
                             enum: [QuotaExceeded, ServiceAccountMissing, PodSecurityRefused, AdmissionRefused, NamespaceTerminating,
                               UnschedulableResources, UnschedulableTaint, UnschedulableAffinity, UnschedulableVolume, VolumeClaimPending,
@@ -1997,17 +1988,16 @@ spec:
                               NodeFaulty, KubeletDown, ContainerRuntimeDown, KubeProxyDown, NetworkPluginDown, NodeClockSkewed,
                               SchedulerDown, ControlPlaneDown, CustomResourceFailed, ReconciliationPaused, Unknown]
                           confidence:
-                            description: >-
-                              0-40: on so little nothing is done. Only what the rules find themselves counts for more.
+                            description: Confidence in percent, capped at 40, which is too low to trigger any action.
                             type: integer
                             minimum: 0
                             maximum: 40
                           model:
-                            description: Who supposes it.
+                            description: The model that made the suggestion.
                             type: string
                             maxLength: 256
                     guess:
-                      description: What an Incident may be about that names no target. Its own target stays as it is.
+                      description: A suggested target for an Incident that has none. It does not change spec.targetRef.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [finding, target]
@@ -2019,15 +2009,15 @@ spec:
                           required: [apiVersion, kind, name]
                           properties:
                             apiVersion:
-                              description: For example apps/v1.
+                              description: API version of the object, for example apps/v1.
                               type: string
                               maxLength: 256
                             kind:
-                              description: For example Deployment.
+                              description: Kind of the object, for example Deployment.
                               type: string
                               maxLength: 256
                             namespace:
-                              description: Namespace of the object; left out for a cluster-level object such as a Node.
+                              description: Namespace of the object. Omitted for cluster-scoped objects such as Nodes.
                               type: string
                               maxLength: 256
                             name:
@@ -2036,7 +2026,7 @@ spec:
                               maxLength: 256
                             uid:
                               description: >-
-                                Pins one incarnation: an object of the same name with another UID is another object.
+                                UID of the object, which distinguishes it from a recreated object of the same name.
                               type: string
                               maxLength: 256
                             generation:
@@ -2044,11 +2034,12 @@ spec:
                               type: integer
                               format: int64
                         finding:
-                          description: What the rules find wrong with it. Where that is nothing, the guess is dropped.
+                          description: >-
+                            The problem that the rules found in that workload. A guess without a finding is dropped.
                           type: string
                           maxLength: 1024
                     summary:
-                      description: Draft of a post-incident text.
+                      description: Draft post-incident summary.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: atomic
@@ -2058,11 +2049,12 @@ spec:
                         required: [evidence, part, text]
                         properties:
                           text:
-                            description: As the model words it.
+                            description: The sentence as the model wrote it.
                             type: string
                             maxLength: 1024
                           evidence:
-                            description: What it rests on. That it exists is certain, not that it shows what is claimed.
+                            description: >-
+                              The cited evidence. Citations are checked to exist, but not to support the claim.
                             type: array
                             maxItems: 4
                             x-kubernetes-list-type: atomic
@@ -2082,13 +2074,11 @@ spec:
                                   type: string
                                   maxLength: 1024
                                 path:
-                                  description: >-
-                                    Field path inside of the object, the event's reason, or which line of the log.
+                                  description: Field path in the object, the Event's reason, or the log line number.
                                   type: string
                                   maxLength: 1024
                                 value:
-                                  description: >-
-                                    What stood there: the field's value, the number with its unit, the log line.
+                                  description: The observed field value, measurement with unit, or log line.
                                   type: string
                                   maxLength: 1024
                                 resourceVersion:
@@ -2096,12 +2086,12 @@ spec:
                                   type: string
                                   maxLength: 256
                           part:
-                            description: Where in the text it belongs.
+                            description: The section that the sentence belongs to.
                             type: string
                             enum: [Summary, Cause, Response, Prevention]
                     translation:
                       description: >-
-                        The news of the Incident in another language; names, commands and numbers are the same.
+                        The Incident's status message in another language. Names, commands and numbers are unchanged.
                       type: object
                       x-kubernetes-map-type: atomic
                       required: [language, sentences]
@@ -2111,13 +2101,13 @@ spec:
                           type: string
                           maxLength: 256
                         sentences:
-                          description: As the model words them.
+                          description: The translated sentences.
                           type: array
                           maxItems: 4
                           x-kubernetes-list-type: atomic
                           items: {type: string, maxLength: 1024}
                     likenesses:
-                      description: By which past texts are ordered that have words in common with the Incident.
+                      description: Similarity scores that rank the past records found by keyword search.
                       type: array
                       maxItems: 10
                       x-kubernetes-list-type: map
@@ -2128,16 +2118,16 @@ spec:
                         required: [percent, uid]
                         properties:
                           uid:
-                            description: What memory knows it by.
+                            description: UID of the past record.
                             type: string
                             maxLength: 256
                           percent:
-                            description: '100: they mean the same.'
+                            description: Similarity in percent; 100 is identical in meaning.
                             type: integer
                             minimum: 0
                             maximum: 100
                     answers:
-                      description: Every answer, on record.
+                      description: All recorded responses.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: map
@@ -2148,70 +2138,69 @@ spec:
                         required: [at, cost, evidence, inputTokens, milliseconds, model, outputTokens, prompt, said]
                         properties:
                           prompt:
-                            description: 'What was asked: name and version of the prompt.'
+                            description: Name and version of the prompt.
                             type: string
                             maxLength: 256
                           model:
-                            description: Who answered, as its product calls it.
+                            description: The provider's name for the model.
                             type: string
                             maxLength: 256
                           name:
-                            description: The same by its name in the settings; empty in older records.
+                            description: The model's name in the configuration. Empty in older records.
                             type: string
                             maxLength: 256
                           inputTokens:
-                            description: Tokens that it read.
+                            description: Number of input tokens.
                             type: integer
                             minimum: 0
                           outputTokens:
-                            description: Tokens that it wrote.
+                            description: Number of output tokens.
                             type: integer
                             minimum: 0
                           cost:
-                            description: US dollars.
+                            description: Cost in US dollars.
                             type: string
                             maxLength: 256
                           milliseconds:
-                            description: How long it took.
+                            description: Response latency in milliseconds.
                             type: integer
                             minimum: 0
                           at:
-                            description: When it answered.
+                            description: Time of the response.
                             type: string
                             format: date-time
                           evidence:
-                            description: SHA-256 of the evidence that it was sent.
+                            description: SHA-256 of the evidence sent to the model.
                             type: string
                             maxLength: 256
                           context:
-                            description: >-
-                              What it was told beside the Incident: the team's language, and the workloads to choose from.
+                            description: 'Additional prompt inputs: the team''s language and the candidate workloads.'
                             type: array
                             maxItems: 41
                             x-kubernetes-list-type: atomic
                             items: {type: string, maxLength: 256}
                           said:
-                            description: 'What it answered, without secrets: enough to play it back.'
+                            description: The response with secrets redacted, complete enough to replay.
                             type: string
                             maxLength: 8192
                           sources:
-                            description: Documents that the product names for it.
+                            description: Source documents cited by the provider.
                             type: array
                             maxItems: 5
                             x-kubernetes-list-type: atomic
                             items: {type: string, maxLength: 256}
                           used:
-                            description: How much of it was used.
+                            description: Number of items in the response that were used.
                             type: integer
                             minimum: 0
                           dropped:
-                            description: What was not, each with the reason before it.
+                            description: Discarded items, each prefixed with the reason.
                             type: array
                             maxItems: 8
                             x-kubernetes-list-type: atomic
                             items: {type: string, maxLength: 1024}
                     unanswered:
-                      description: Every question without an answer of use, on record.
+                      description: All requests that produced no usable response.
                       type: array
                       maxItems: 20
                       x-kubernetes-list-type: atomic
@@ -2221,13 +2210,12 @@ spec:
                         required: [at, cost, model, prompt, result, why]
                         properties:
                           prompt:
-                            description: 'What was asked: name and version of the prompt.'
+                            description: Name and version of the prompt.
                             type: string
                             maxLength: 256
                           model:
                             description: >-
-                              Who was asked, by its name in the settings; none: nobody, since the guardrail held the evidence
-                              back.
+                              The model's name in the configuration, or none if the guardrail blocked the evidence.
                             type: string
                             maxLength: 256
                           result:
@@ -2235,48 +2223,47 @@ spec:
                             type: string
                             maxLength: 256
                           why:
-                            description: What the last one came to.
+                            description: Error of the last request.
                             type: string
                             maxLength: 1024
                           times:
-                            description: How often it was tried.
+                            description: Number of requests.
                             type: integer
                             minimum: 0
                           cost:
-                            description: US dollars for all of them.
+                            description: Total cost of the requests in US dollars.
                             type: string
                             maxLength: 256
                           at:
-                            description: When the last one was over.
+                            description: Time the last request finished.
                             type: string
                             format: date-time
                     model:
-                      description: >-
-                        Name of the model that answered first; answers has each. Where nobody did, who was asked first.
+                      description: The first model that responded or, if none did, the first one called.
                       type: string
                       maxLength: 256
                     prompt:
-                      description: 'What it was asked: name and version of the prompt.'
+                      description: Name and version of the prompt sent to that model.
                       type: string
                       maxLength: 256
                     inputTokens:
-                      description: Tokens that it read.
+                      description: Number of input tokens.
                       type: integer
                       minimum: 0
                     outputTokens:
-                      description: Tokens that it wrote.
+                      description: Number of output tokens.
                       type: integer
                       minimum: 0
                     cost:
-                      description: US dollars for all questions, answered or not.
+                      description: Cost of all requests in US dollars, including failed ones.
                       type: string
                       maxLength: 256
                     milliseconds:
-                      description: How long the first answer took.
+                      description: Latency of the first response in milliseconds.
                       type: integer
                       minimum: 0
                     at:
-                      description: When it was given.
+                      description: Time of the first response.
                       type: string
                       format: date-time
                 problem:
@@ -2311,13 +2298,12 @@ spec:
                       type: string
                       maxLength: 1024
                 delivered:
-                  description: >-
-                    By destination of messages, up to which serial number of the timeline it has what it was to get.
+                  description: Per notification destination, the timeline serial number up to which delivery is complete.
                   type: object
                   maxProperties: 16
                   additionalProperties: {type: integer}
                 told:
-                  description: By destination of messages, when it took one last, and where it goes on with the story.
+                  description: Per notification destination, the last delivery time, thread and page state.
                   type: object
                   maxProperties: 16
                   additionalProperties:
@@ -2325,19 +2311,18 @@ spec:
                     x-kubernetes-map-type: atomic
                     properties:
                       at:
-                        description: When it took a message last.
+                        description: Time of the last delivered message.
                         type: string
                         format: date-time
                       thread:
-                        description: Where it goes on with the story, as it answered.
+                        description: Thread ID returned by the destination, used for follow-up messages.
                         type: string
                         maxLength: 256
                       missed:
-                        description: >-
-                          Serial number of the timeline's entry that it could not be told of; left out where it has everything.
+                        description: Serial number of a timeline entry that could not be delivered, if any.
                         type: integer
                       reported:
-                        description: When it got the report, or refused it.
+                        description: Time the destination accepted or rejected the report.
                         type: string
                         format: date-time
                       page:
@@ -2355,7 +2340,7 @@ spec:
                         type: string
                         maxLength: 256
                 recorded:
-                  description: By sink of audit events, how much it has.
+                  description: Delivery progress per audit sink.
                   type: object
                   maxProperties: 4
                   additionalProperties:
@@ -2363,22 +2348,22 @@ spec:
                     x-kubernetes-map-type: atomic
                     properties:
                       number:
-                        description: Number of the last event that it took.
+                        description: Number of the last delivered event.
                         type: integer
                         minimum: 0
                       digest:
-                        description: Digest of that event; the next one names it.
+                        description: Digest of the last delivered event, which the next event references.
                         type: string
                         maxLength: 256
                       serial:
-                        description: Serial number of the timeline's last entry that it has.
+                        description: Serial number of the last delivered timeline entry.
                         type: integer
                         minimum: 0
                       state:
-                        description: Digest of the whole Incident as it took it after the end; empty before.
+                        description: Digest of the final Incident snapshot. Empty until the snapshot is delivered.
                         type: string
                         maxLength: 256
                       at:
-                        description: When it took that.
+                        description: Time the final snapshot was delivered.
                         type: string
                         format: date-time

@@ -29,7 +29,7 @@ spec:
         - name: Accepted
           type: string
           jsonPath: .status.conditions[?(@.type=="Accepted")].status
-          description: Whether it is understood.
+          description: Whether the policy is valid.
         - name: Delivering
           type: string
           jsonPath: .status.conditions[?(@.type=="Delivering")].status
@@ -37,7 +37,7 @@ spec:
         - name: Namespaces
           type: string
           jsonPath: .spec.match.namespaces
-          description: Where it holds; empty is everywhere.
+          description: Matched namespaces; empty matches all.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -45,10 +45,10 @@ spec:
           type: string
           jsonPath: .spec.escalation[0].after
           priority: 1
-          description: When others are told, if nobody answers.
+          description: Delay before the first escalation step.
       schema:
         openAPIV3Schema:
-          description: Who is told of which Incidents, when, and how loud.
+          description: Routes notifications about Incidents to destinations, with quiet hours, digests and escalation.
           type: object
           required: [spec]
           properties:
@@ -60,28 +60,26 @@ spec:
               type: string
             metadata: {type: object}
             spec:
-              description: >-
-                Who is told of which Incidents, when, and how loud. All policies that match count. Where none does, every
-                destination is told of what is for people.
+              description: Routing, timing and escalation of notifications.
               type: object
               x-kubernetes-validations:
                 - rule: has(self.notify) && size(self.notify) > 0 || has(self.escalation) && size(self.escalation) > 0
                   message: 'spec.notify is empty: name at least one destination, for example [{destination: on-call}]'
               properties:
                 match:
-                  description: Which Incidents the policy is about. Empty matches everything.
+                  description: Selects the Incidents that the policy applies to. Empty matches all.
                   type: object
                   default: {}
                   properties:
                     namespaces:
                       description: >-
-                        Shell globs over the Incident's namespace. Those about nodes are in the operator's own.
+                        Shell globs for the Incident's namespace. Incidents about nodes are in the operator's namespace.
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: set
                       items: {type: string, maxLength: 256}
                     labels:
-                      description: Every pair must be among the labels of one of its alerts.
+                      description: Labels that must all be present on one of the Incident's alerts.
                       type: object
                       maxProperties: 16
                       additionalProperties: {type: string, maxLength: 256}
@@ -100,7 +98,8 @@ spec:
                       x-kubernetes-list-type: set
                       items: {type: string, maxLength: 256}
                     outcomes:
-                      description: How it ended. What is told before an end is told all the same.
+                      description: >-
+                        Outcomes of the Incident. Does not filter notifications sent while the Incident is open.
                       type: array
                       maxItems: 16
                       x-kubernetes-list-type: set
@@ -109,7 +108,7 @@ spec:
                         enum: [Remediated, Prevented, SelfHealed, Recommended, Rejected, RolledBack, Inconclusive, Expired,
                           Escalated]
                 notify:
-                  description: Who is told as soon as it happens.
+                  description: Destinations to notify immediately.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -118,21 +117,17 @@ spec:
                     type: object
                     x-kubernetes-validations:
                       - rule: '!has(self.remindEvery) || duration(self.remindEvery) >= duration(''1m'')'
-                        message: remindEvery must be at least 1m, or nobody reads it any more
+                        message: remindEvery must be at least 1m
                     required: [destination]
                     properties:
                       destination:
                         description: >-
-                          Name of a destination in the chart's notifications.destinations; that of notifications.urlSecret
-                          is webhook.
+                          A name from the chart's notifications.destinations, or webhook for notifications.urlSecret.
                         type: string
                         minLength: 1
                         maxLength: 63
                       events:
-                        description: >-
-                          What it is told of. Opened: an Incident began. Acting: something is about to be changed. ApprovalRequired:
-                          a plan waits for a person. Escalated: the Incident is for people. Recommended: nobody carried the
-                          plan out. Undone: what was done was taken back. Claimed: a person took it over. Ended: it is over.
+                        description: 'Events to send. Opened: an Incident was created.'
                         type: array
                         maxItems: 8
                         default: [ApprovalRequired, Escalated, Recommended]
@@ -147,19 +142,18 @@ spec:
                         default: true
                       report:
                         description: >-
-                          Attach the report about an Incident once it is over, where that destination takes files: Slack by
-                          an app, and e-mail.
+                          Attach the report when an Incident finishes, if the destination supports files (Slack apps and email).
                         type: boolean
                         default: true
                       remindEvery:
                         description: >-
-                          Tell it again that often, for a day at most, while nobody answers an approval or an escalation.
+                          Reminder interval for unanswered approval requests and escalations. Reminders stop after a day.
                         type: string
                         minLength: 2
                         maxLength: 16
                         pattern: ^([0-9]{1,4}h)?([0-9]{1,4}m)?([0-9]{1,4}s)?$
                 quietHours:
-                  description: Times at which messages wait.
+                  description: Periods during which notifications are deferred.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: atomic
@@ -176,7 +170,7 @@ spec:
                         maxLength: 256
                         default: UTC
                       days:
-                        description: 'Days on which it begins; empty: every day.'
+                        description: Days on which the period starts. Empty means every day.
                         type: array
                         maxItems: 7
                         x-kubernetes-list-type: set
@@ -184,17 +178,17 @@ spec:
                           type: string
                           enum: [Monday, Tuesday, Wednesday, Thursday, Friday, Saturday, Sunday]
                       from:
-                        description: When it begins.
+                        description: Start time, as HH:MM.
                         type: string
                         maxLength: 5
                         pattern: ^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$
                       to:
-                        description: When it ends; on the next day where that is not later than its beginning.
+                        description: End time, as HH:MM. Falls on the next day unless it is later than the start time.
                         type: string
                         maxLength: 5
                         pattern: ^(([01][0-9]|2[0-3]):[0-5][0-9]|24:00)$
                       severities:
-                        description: Incidents of these severities are told of all the same.
+                        description: Severities that are still notified during quiet hours.
                         type: array
                         maxItems: 3
                         default: [Critical]
@@ -203,7 +197,7 @@ spec:
                           type: string
                           enum: [Critical, Warning, Info]
                 escalation:
-                  description: Who is told while nobody answers an approval or an escalation.
+                  description: Further destinations to notify while an approval request or escalation is unanswered.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: atomic
@@ -212,20 +206,18 @@ spec:
                     required: [after, destinations]
                     properties:
                       after:
-                        description: How long after people were first told that they are wanted.
+                        description: Delay after the first notification that requested manual action.
                         type: string
                         minLength: 2
                         maxLength: 16
                         pattern: ^([0-9]{1,4}h)?([0-9]{1,4}m)?([0-9]{1,4}s)?$
                       unless:
-                        description: >-
-                          Answered: not when somebody has decided about the plan, or claimed the Incident. Ended: not when
-                          it is over.
+                        description: Answered skips the step once a user has decided on the plan or claimed the Incident.
                         type: string
                         enum: [Answered, Ended]
                         default: Answered
                       destinations:
-                        description: Who is told.
+                        description: Destinations to notify.
                         type: array
                         minItems: 1
                         maxItems: 16
@@ -235,32 +227,32 @@ spec:
                           minLength: 1
                           maxLength: 63
                 digest:
-                  description: More messages than that within a time become one.
+                  description: Combines bursts of notifications into a single message.
                   type: object
                   x-kubernetes-validations:
                     - rule: >-
                         !has(self.within) || (duration(self.within) >= duration('10s') && duration(self.within) <= duration('1h'))
-                      message: 'within must be from 10s to 1h: nothing waits longer than that'
+                      message: within must be from 10s to 1h
                   properties:
                     moreThan:
-                      description: So many are sent one by one.
+                      description: Number of messages sent individually before the rest are combined.
                       type: integer
                       minimum: 1
                       maximum: 1000
                       default: 10
                     within:
-                      description: The time in which they are counted. No message waits longer than that for the others.
+                      description: Window in which messages are counted, and the longest that a message is delayed.
                       type: string
                       minLength: 2
                       maxLength: 16
                       pattern: ^([0-9]{1,4}h)?([0-9]{1,4}m)?([0-9]{1,4}s)?$
                       default: 1m
             status:
-              description: Whether the policy is understood, and its messages arrive.
+              description: Validity and delivery status of the policy.
               type: object
               properties:
                 observedGeneration:
-                  description: metadata.generation that status is about.
+                  description: The metadata.generation that this status reflects.
                   type: integer
                   format: int64
                 conditions:
@@ -275,7 +267,7 @@ spec:
                     required: [lastTransitionTime, reason, status, type]
                     properties:
                       type:
-                        description: What it is about, for example Resolved.
+                        description: Condition type, for example Resolved.
                         type: string
                         maxLength: 256
                       status:
@@ -283,15 +275,15 @@ spec:
                         type: string
                         pattern: ^(True|False|Unknown)$
                       reason:
-                        description: CamelCase reason; the Event of the same transition has the same one.
+                        description: CamelCase reason, also used in the transition's Event.
                         type: string
                         maxLength: 256
                       message:
-                        description: For people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 1024
                       observedGeneration:
-                        description: metadata.generation that the condition is about.
+                        description: The metadata.generation that this condition reflects.
                         type: integer
                         format: int64
                       lastTransitionTime:

@@ -29,15 +29,15 @@ spec:
         - name: Accepted
           type: string
           jsonPath: .status.conditions[?(@.type=="Accepted")].status
-          description: Whether it is understood.
+          description: Whether the policy is valid.
         - name: Effective
           type: string
           jsonPath: .status.conditions[?(@.type=="Effective")].reason
-          description: Whether it lets anything be done; if not, why.
+          description: Whether the policy can allow any action and, if not, why.
         - name: Namespaces
           type: string
           jsonPath: .spec.match.namespaces
-          description: Where it holds; empty is everywhere.
+          description: Matched namespaces; empty matches all.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -45,12 +45,12 @@ spec:
           type: string
           jsonPath: .spec.actions
           priority: 1
-          description: What may be done.
+          description: Allowed actions.
         - name: Roles
           type: string
           jsonPath: .spec.consensus.requiredRoles
           priority: 1
-          description: Who must approve.
+          description: Agent roles that must approve.
         - name: Attempts
           type: integer
           jsonPath: .spec.limits.maxAttempts
@@ -60,10 +60,10 @@ spec:
           type: string
           jsonPath: .spec.gitOps
           priority: 1
-          description: What is done with GitOps-owned targets.
+          description: Handling of GitOps-managed targets.
       schema:
         openAPIV3Schema:
-          description: What may be done, where, by which actions, how often, and who must agree.
+          description: Controls which remediation actions are allowed, where, how often and with whose approval.
           type: object
           properties:
             apiVersion:
@@ -74,9 +74,7 @@ spec:
               type: string
             metadata: {type: object}
             spec:
-              description: >-
-                What may be done, where, by which actions, how often, and who must agree. The most restrictive policy that
-                matches wins; none means Observe.
+              description: Allowed actions, scope, limits and approval requirements.
               type: object
               default: {}
               x-kubernetes-validations:
@@ -86,18 +84,19 @@ spec:
                     or use mode Observe
               properties:
                 mode:
-                  description: Observe recommends only; Approve asks a person for each plan; Auto acts.
+                  description: >-
+                    Observe only recommends plans; Approve requires a user's approval for each plan; Auto executes them.
                   type: string
                   enum: [Observe, Approve, Auto]
                   default: Observe
                 match:
-                  description: Which Incidents the policy is about. Empty matches everything.
+                  description: Selects the Incidents that the policy applies to. Empty matches all.
                   type: object
                   default: {}
                   properties:
                     namespaces:
                       description: >-
-                        Shell globs over the target's namespace; the empty string stands for cluster-level objects.
+                        Shell globs for the target's namespace. The empty string matches cluster-scoped objects.
                       type: array
                       maxItems: 64
                       x-kubernetes-list-type: set
@@ -127,7 +126,7 @@ spec:
                       x-kubernetes-list-type: set
                       items: {type: string, maxLength: 256}
                 actions:
-                  description: Allowed actions; empty allows none but Escalate.
+                  description: Allowed actions. If empty, only Escalate is allowed.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: set
@@ -138,13 +137,12 @@ spec:
                       RunJob, LimitTraffic, RevertChange, GitOpsProposal, Escalate]
                 minConfidence:
                   description: >-
-                    How sure a diagnosis must be before anything is done, in percent. The operator's own bars hold in any
-                    case.
+                    Minimum diagnosis confidence for any action, in percent. The built-in thresholds always apply as well.
                   type: integer
                   minimum: 0
                   maximum: 100
                 limits:
-                  description: Bounds on what may be done.
+                  description: Limits on remediation.
                   type: object
                   default: {}
                   x-kubernetes-validations:
@@ -159,38 +157,39 @@ spec:
                       message: maxVolume must be a positive Kubernetes quantity, for example 100Gi
                   properties:
                     maxAttempts:
-                      description: Per Incident; attempts that did nothing or were inconclusive count.
+                      description: >-
+                        Maximum attempts per Incident, including those that changed nothing or were inconclusive.
                       type: integer
                       minimum: 1
                       maximum: 5
                       default: 2
                     cooldownSeconds:
-                      description: Between two actions on one target.
+                      description: Minimum time between actions on the same target, in seconds.
                       type: integer
                       minimum: 0
                       maximum: 86400
                       default: 300
                     maxConcurrent:
-                      description: >-
-                        Actions carried out at once in the cluster. What is only being measured does not count.
+                      description: Maximum concurrent actions in the cluster, excluding those under verification.
                       type: integer
                       minimum: 1
                       maximum: 100
                       default: 3
                     maxPerHour:
-                      description: Actions per hour in the cluster.
+                      description: Maximum actions per hour in the cluster.
                       type: integer
                       minimum: 1
                       maximum: 1000
                       default: 20
                     minHealthyPercent:
-                      description: Restarting or deleting never leaves fewer ready pods of the target than this.
+                      description: >-
+                        Minimum percentage of the target's pods that must stay ready during a restart or deletion.
                       type: integer
                       minimum: 0
                       maximum: 100
                       default: 51
                     maxReplicas:
-                      description: No workload is scaled beyond this.
+                      description: Maximum replica count that a workload may be scaled to.
                       type: integer
                       minimum: 1
                       maximum: 10000
@@ -207,17 +206,16 @@ spec:
                       default: '4'
                     maxVolume:
                       description: >-
-                        No volume is grown beyond this quantity. Without it none is grown at all, for a volume never shrinks
-                        again.
+                        Maximum size that a volume may be expanded to. If unset, expansion is disabled, because it cannot
+                        be undone.
                       type: string
                       maxLength: 256
                     deleteEmptyDirData:
                       description: >-
-                        Pods with emptyDir volumes may be evicted, and what is in these is lost (as --delete-emptydir-data
-                        of kubectl drain). So may those of a StatefulSet without claims be replaced.
+                        Allow evicting pods with emptyDir volumes and losing that data, like kubectl drain --delete-emptydir-data.
                       type: boolean
                 freezeWindows:
-                  description: Times at which nothing is done.
+                  description: Periods during which no plans are executed.
                   type: array
                   maxItems: 16
                   x-kubernetes-list-type: map
@@ -247,11 +245,11 @@ spec:
                         type: string
                         maxLength: 256
                       schedule:
-                        description: 'Recurring: five-field cron at which the window begins.'
+                        description: Start of a recurring window, as a five-field cron expression.
                         type: string
                         maxLength: 256
                       durationMinutes:
-                        description: 'Recurring: how long it lasts, in minutes.'
+                        description: Duration of a recurring window in minutes.
                         type: integer
                         minimum: 1
                         maximum: 10080
@@ -261,17 +259,18 @@ spec:
                         maxLength: 256
                         default: UTC
                       from:
-                        description: 'Once: begin (RFC 3339).'
+                        description: Start of a one-off window (RFC 3339).
                         type: string
                         format: date-time
                         maxLength: 256
                       until:
-                        description: 'Once: end (RFC 3339).'
+                        description: End of a one-off window (RFC 3339).
                         type: string
                         format: date-time
                         maxLength: 256
                 verification:
-                  description: Overrides of the runbook's verification; what is left out stays as the runbook says.
+                  description: >-
+                    Overrides for the Runbook's verification settings. Omitted fields keep the Runbook's values.
                   type: object
                   default: {}
                   x-kubernetes-validations:
@@ -280,22 +279,22 @@ spec:
                       message: settleSeconds must be smaller than windowSeconds, or nothing would be measured
                   properties:
                     windowSeconds:
-                      description: For how long success is measured, in seconds.
+                      description: Length of the verification window in seconds.
                       type: integer
                       minimum: 5
                       maximum: 7200
                     settleSeconds:
-                      description: Not judged during this time after the write, in seconds.
+                      description: Grace period after the write, in seconds.
                       type: integer
                       minimum: 0
                       maximum: 3600
                     pollSeconds:
-                      description: How often it is measured, in seconds.
+                      description: Interval between checks in seconds.
                       type: integer
                       minimum: 1
                       maximum: 600
                     promql:
-                      description: Queries that must hold as well, beside those of the runbook.
+                      description: PromQL checks that must pass in addition to the Runbook's.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: map
@@ -322,18 +321,18 @@ spec:
                             type: string
                             pattern: ^-?[0-9]+(\.[0-9]+)?$
                 approval:
-                  description: How long a person has to approve.
+                  description: Settings for approval requests.
                   type: object
                   default: {}
                   properties:
                     expiresAfterSeconds:
-                      description: Without a decision after so many seconds nothing is done.
+                      description: Seconds until an approval request expires. An expired plan is not executed.
                       type: integer
                       minimum: 30
                       maximum: 86400
                       default: 900
                 consensus:
-                  description: May only be stricter than the default.
+                  description: Voting requirements, which may only be stricter than the defaults.
                   type: object
                   default: {}
                   x-kubernetes-validations:
@@ -344,9 +343,7 @@ spec:
                         of minQuorum and the default for the number of agents
                   properties:
                     minQuorum:
-                      description: >-
-                        The quorum is the higher of this and the default (n+f+1)/2, rounded up. The default depends on the
-                        number of agents, so that only the smallest legal one, 3, can be held against it here.
+                      description: The quorum is the higher of this value and the default, (n+f+1)/2 rounded up.
                       type: integer
                       minimum: 1
                       maximum: 64
@@ -365,15 +362,13 @@ spec:
                       maximum: 600
                       default: 60
                     maxRounds:
-                      description: After so many rounds without a quorum people are asked.
+                      description: Number of rounds without a quorum after which the Incident is escalated.
                       type: integer
                       minimum: 1
                       maximum: 5
                       default: 3
                 gitOps:
-                  description: >-
-                    What to do with a target that a GitOps controller would revert: show the plan to people, or patch all
-                    the same.
+                  description: How to treat a target that a GitOps controller would revert.
                   type: string
                   enum: [Propose, Patch]
                   default: Propose
@@ -386,17 +381,16 @@ spec:
                   default: RequireApproval
                 networkPolicies:
                   description: >-
-                    Whether the network plugin enforces NetworkPolicies, which no API tells. LimitTraffic needs Enforced:
-                    elsewhere its NetworkPolicy would be stored and do nothing.
+                    Whether the network plugin enforces NetworkPolicies, which cannot be detected through the API.
                   type: string
                   enum: [Unknown, Enforced]
                   default: Unknown
             status:
-              description: Whether the policy is understood.
+              description: Whether the policy is valid and effective.
               type: object
               properties:
                 observedGeneration:
-                  description: metadata.generation that status is about.
+                  description: The metadata.generation that this status reflects.
                   type: integer
                   format: int64
                 conditions:
@@ -411,7 +405,7 @@ spec:
                     required: [lastTransitionTime, reason, status, type]
                     properties:
                       type:
-                        description: What it is about, for example Resolved.
+                        description: Condition type, for example Resolved.
                         type: string
                         maxLength: 256
                       status:
@@ -419,15 +413,15 @@ spec:
                         type: string
                         pattern: ^(True|False|Unknown)$
                       reason:
-                        description: CamelCase reason; the Event of the same transition has the same one.
+                        description: CamelCase reason, also used in the transition's Event.
                         type: string
                         maxLength: 256
                       message:
-                        description: For people.
+                        description: Human-readable details.
                         type: string
                         maxLength: 1024
                       observedGeneration:
-                        description: metadata.generation that the condition is about.
+                        description: The metadata.generation that this condition reflects.
                         type: integer
                         format: int64
                       lastTransitionTime:

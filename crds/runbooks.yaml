@@ -23,7 +23,7 @@ spec:
         - name: Causes
           type: string
           jsonPath: .spec.match.causes
-          description: What it mends.
+          description: Causes that the Runbook addresses.
         - name: Action
           type: string
           jsonPath: .spec.steps[0].action
@@ -39,10 +39,10 @@ spec:
           type: integer
           jsonPath: .spec.match.minConfidence
           priority: 1
-          description: Confidence that it asks for.
+          description: Minimum confidence.
       schema:
         openAPIV3Schema:
-          description: From a cause to the steps that mend it. Plain YAML that a team may copy and change.
+          description: Maps diagnosed causes to remediation steps. Teams can copy and adapt the built-in Runbooks.
           type: object
           required: [spec]
           properties:
@@ -54,21 +54,21 @@ spec:
               type: string
             metadata: {type: object}
             spec:
-              description: From a cause to the steps that mend it.
+              description: Matching rules, remediation steps and verification settings.
               type: object
               required: [match, steps]
               properties:
                 description:
-                  description: 'For people: when it helps, what it risks.'
+                  description: Human-readable description of when the Runbook helps and what it risks.
                   type: string
                   maxLength: 8192
                 match:
-                  description: Which hypotheses it is for. Empty lists match everything.
+                  description: Selects the hypotheses that the Runbook applies to. Empty lists match all.
                   type: object
                   required: [causes]
                   properties:
                     causes:
-                      description: Causes that it mends.
+                      description: Causes that the Runbook addresses.
                       type: array
                       minItems: 1
                       maxItems: 16
@@ -102,7 +102,7 @@ spec:
                       x-kubernetes-list-type: set
                       items: {type: string, maxLength: 256}
                     minConfidence:
-                      description: Confidence of the hypothesis, 0-100.
+                      description: Minimum confidence of the hypothesis, in percent.
                       type: integer
                       minimum: 0
                       maximum: 100
@@ -114,7 +114,7 @@ spec:
                   maximum: 1000
                   default: 100
                 preconditions:
-                  description: Facts that must hold before it is a candidate.
+                  description: Conditions that must be met for the Runbook to be considered.
                   type: array
                   maxItems: 8
                   x-kubernetes-list-type: set
@@ -124,7 +124,7 @@ spec:
                       OwnedByController, OwnPoolEmpty, ConfigReadAtStart, ConfigChangedSinceStart, ConfigInSameRelease, FilesGoWithPod,
                       OnlyScratchFiles, PodOfOldRevision, MissedByCallers, LimitOfProcess, RerunAllowed]
                 steps:
-                  description: What is done, in order. Escalate can only be the last one.
+                  description: Steps to execute, in order. Escalate may only be the last step.
                   type: array
                   minItems: 1
                   maxItems: 4
@@ -134,7 +134,7 @@ spec:
                     - rule: >-
                         !self.exists(s, s.action == 'Escalate') || (self.filter(s, s.action == 'Escalate').size() == 1 &&
                         self[self.size() - 1].action == 'Escalate')
-                      message: 'Escalate hands over to people: it can stand once, as the last step'
+                      message: Escalate may appear only once, as the last step
                   items:
                     type: object
                     required: [action, name]
@@ -144,7 +144,7 @@ spec:
                         type: string
                         maxLength: 256
                       action:
-                        description: Entry of the catalogue.
+                        description: Name of the action.
                         type: string
                         enum: [RestartRollout, RollbackRollout, ScaleWorkload, SetResources, PatchHPA, DeletePod, CordonNode,
                           UncordonNode, SuspendCronJob, SuspendJob, EvictPod, DrainNode, IsolatePod, SetEnv, ExpandVolume,
@@ -157,14 +157,13 @@ spec:
                         additionalProperties: {type: string, maxLength: 256}
                       actOn:
                         description: >-
-                          Act on the Incident's target, on the object that the hypothesis names, on the pod that shows the
-                          symptom, on the ConfigMap that was changed right before, or on the Deployment whose pods a drain
-                          waits for.
+                          The object to act on: the Incident's Target, the Object in the hypothesis, the affected Pod, the
+                          recently changed ConfigMap, or the Deployment that blocks a drain.
                         type: string
                         enum: [Target, Object, Pod, ConfigMap, Deployment]
                         default: Target
                 verification:
-                  description: How success is measured.
+                  description: How the fix is verified.
                   type: object
                   default: {}
                   x-kubernetes-validations:
@@ -175,19 +174,20 @@ spec:
                       message: pollSeconds must not be greater than windowSeconds, or nothing would be measured
                   properties:
                     windowSeconds:
-                      description: For how long success is measured, in seconds.
+                      description: Length of the verification window in seconds.
                       type: integer
                       minimum: 5
                       maximum: 7200
                       default: 300
                     settleSeconds:
-                      description: Not judged during this time after the write, unless it fails for good; in seconds.
+                      description: >-
+                        Grace period after the write, in seconds. Only a permanent failure ends verification during this time.
                       type: integer
                       minimum: 0
                       maximum: 3600
                       default: 30
                     pollSeconds:
-                      description: How often it is measured, in seconds.
+                      description: Interval between checks in seconds.
                       type: integer
                       minimum: 1
                       maximum: 600
@@ -201,7 +201,7 @@ spec:
                       type: boolean
                       default: true
                     promql:
-                      description: Queries that must hold as well. No sample is Inconclusive, never Pass.
+                      description: Additional PromQL checks that must pass. An empty result is Inconclusive, never Pass.
                       type: array
                       maxItems: 8
                       x-kubernetes-list-type: map
@@ -228,6 +228,6 @@ spec:
                             type: string
                             pattern: ^-?[0-9]+(\.[0-9]+)?$
                 runbookUrl:
-                  description: Link to the runbook for people.
+                  description: Link to the team's written runbook.
                   type: string
                   maxLength: 1024

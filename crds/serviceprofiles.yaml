@@ -23,15 +23,15 @@ spec:
         - name: Tier
           type: string
           jsonPath: .spec.tier
-          description: How important it is.
+          description: Service tier.
         - name: Team
           type: string
           jsonPath: .spec.team
-          description: Who owns it.
+          description: Owning team.
         - name: Targets
           type: string
           jsonPath: .spec.targets
-          description: What it is about; empty is the whole namespace.
+          description: Matched workloads; empty matches the whole namespace.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -39,20 +39,20 @@ spec:
           type: string
           jsonPath: .spec.cost.perMinute
           priority: 1
-          description: Of a minute of full outage.
+          description: Cost per minute of full outage.
         - name: Currency
           type: string
           jsonPath: .spec.cost.currency
           priority: 1
-          description: Of the cost.
+          description: Currency of the cost.
         - name: Users
           type: integer
           jsonPath: .spec.users
           priority: 1
-          description: How many use it at a time.
+          description: Concurrent users.
       schema:
         openAPIV3Schema:
-          description: What a service is worth to whom.
+          description: Describes a service's owner, users, outage cost and SLO, for impact estimates.
           type: object
           properties:
             apiVersion:
@@ -63,15 +63,13 @@ spec:
               type: string
             metadata: {type: object}
             spec:
-              description: >-
-                Which workloads of its namespace it is about, and what they are worth. Every part may be left out: then reports
-                do without what follows from it.
+              description: Selects workloads in the namespace and describes their business value.
               type: object
               default: {}
               properties:
                 targets:
                   description: >-
-                    Shell globs over KIND/NAME, for example Deployment/web-*. Empty: all that selector matches.
+                    Shell globs for KIND/NAME, for example Deployment/web-*. If empty, only the selector applies.
                   type: array
                   maxItems: 32
                   x-kubernetes-list-type: set
@@ -87,23 +85,23 @@ spec:
                       maxProperties: 16
                       additionalProperties: {type: string, maxLength: 256}
                 tier:
-                  description: How important it is, in your words.
+                  description: Free-form service tier.
                   type: string
                   maxLength: 256
                 team:
-                  description: Who owns it; monthly reports can be made for one team.
+                  description: The owning team. Monthly reports can be filtered by team.
                   type: string
                   maxLength: 256
                 escalation:
-                  description: Who is called when it is down, for reports.
+                  description: Escalation contact, shown in reports.
                   type: string
                   maxLength: 256
                 users:
-                  description: How many people use it at a time.
+                  description: Number of concurrent users.
                   type: integer
                   minimum: 0
                 cost:
-                  description: What a minute costs in which nobody is served.
+                  description: The cost of one minute of full outage.
                   type: object
                   required: [currency, perMinute]
                   properties:
@@ -117,49 +115,47 @@ spec:
                       type: string
                       pattern: ^[A-Z]{3}$
                     basis:
-                      description: Where the number comes from. It stands beside every sum in reports.
+                      description: Source of the value, shown with every cost in reports.
                       type: string
                       maxLength: 1024
                 objective:
-                  description: What was promised (SLO), and how it is measured.
+                  description: The service level objective (SLO) and how it is measured.
                   type: object
                   properties:
                     percent:
-                      description: Share of requests that must succeed, as text.
+                      description: Percentage of requests that must succeed, as a string.
                       type: string
                       pattern: ^[0-9]{1,2}(\.[0-9]{1,5})?$
                       default: '99.9'
                     windowDays:
-                      description: Time over which that is promised.
+                      description: SLO window in days.
                       type: integer
                       minimum: 1
                       maximum: 366
                       default: 30
                     errorRatio:
                       description: >-
-                        PromQL for the share of requests that fail, 0 to 1. Empty: what common libraries, meshes and gateways
-                        export.
+                        PromQL for the error ratio, from 0 to 1. Defaults to the metrics of common libraries, meshes and gateways.
                       type: string
                       maxLength: 1024
                     maxLatencyMilliseconds:
                       description: >-
-                        A mean duration of requests from which on users notice. Left out: slowness does not count.
+                        Mean request latency at which users are considered affected. If unset, latency is ignored.
                       type: integer
                       minimum: 1
                 byHand:
                   description: >-
-                    For the time before there are records of your own incidents: reports estimate from it what was avoided.
+                    Manual recovery baseline. Reports use it to estimate avoided downtime until enough Incidents are recorded.
                   type: object
                   required: [basis, minutes]
                   properties:
                     minutes:
-                      description: From the first alert until all is well; half of the incidents took longer.
+                      description: Median minutes from the first alert to recovery.
                       type: string
                       pattern: ^[0-9]{1,15}(\.[0-9]{1,6})?$
                     basis:
                       description: >-
-                        Whose incidents these were, of what time, and where that is written. It stands beside what follows
-                        from it.
+                        Source of the baseline: which incidents, over what period. Shown with every derived estimate.
                       type: string
                       minLength: 1
                       maxLength: 256

@@ -1,7 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/agents-dry-run-only.yaml: edit that one.
-# An agent changes nothing but its two annotations, its Lease and its journal of changes (own-objects-only). Verification
-# may try a plan with a server-side dry-run; whatever RBAC may grant to an agent by mistake, a write of any kind that is not
-# a dry-run is refused here.
+# Agents may write only their two Incident annotations, their Lease and their change journal (own-objects-only). The
+# verification agent may dry-run a plan. Every other write is denied, even if RBAC grants it by mistake.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -32,7 +31,7 @@ spec:
   validations:
     - expression: has(request.dryRun) && request.dryRun
       reason: Forbidden
-      message: an agent may ask for a server-side dry-run (dryRun=All) only; changes are made by the executor, with a certificate
+      message: an agent may only request a server-side dry-run (dryRun=All); changes are made by the executor, with a certificate
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

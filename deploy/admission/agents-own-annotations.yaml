@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/agents-own-annotations.yaml: edit that one.
-# An agent speaks in two annotations of an Incident, its own statement and its own vote, and changes nothing else of it.
-# The name of the agent is what follows "agent-" in the name of its ServiceAccount.
+# An agent may change only its own statement and vote annotations on an Incident. The agent's name is its ServiceAccount
+# name without the "agent-" prefix.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -24,7 +24,7 @@ spec:
     - name: own
       expression: >-
         ['incidentcommander.io/' + variables.agent + '-statement', 'incidentcommander.io/' + variables.agent + '-vote']
-    # Lazy: these are only looked at for an update, which has both objects.
+    # Evaluated lazily and only for updates, where both object and oldObject exist.
     - name: before
       expression: "has(oldObject.metadata.annotations) ? dyn(oldObject.metadata.annotations) : dyn({})"
     - name: after
@@ -32,17 +32,17 @@ spec:
   validations:
     - expression: request.operation == 'UPDATE'
       reason: Forbidden
-      message: an agent may not create or delete an Incident; it speaks in its own two annotations
+      message: an agent may not create or delete an Incident; it may only write its own two annotations
     - expression: request.operation != 'UPDATE' || dyn(object).?spec == dyn(oldObject).?spec
       reason: Forbidden
-      message: an agent may not change the spec of an Incident; it speaks in its own two annotations
+      message: an agent may not change the spec of an Incident; it may only write its own two annotations
     - expression: >-
         request.operation != 'UPDATE' || (
         dyn(object.metadata).?labels == dyn(oldObject.metadata).?labels &&
         dyn(object.metadata).?finalizers == dyn(oldObject.metadata).?finalizers &&
         dyn(object.metadata).?ownerReferences == dyn(oldObject.metadata).?ownerReferences)
       reason: Forbidden
-      message: an agent may not change labels, finalizers or ownerReferences of an Incident; it speaks in its own two annotations
+      message: an agent may not change labels, finalizers or ownerReferences of an Incident; it may only write its own two annotations
     - expression: >-
         request.operation != 'UPDATE' || (
         variables.after.all(k, k in variables.own || (k in variables.before && variables.before[k] == variables.after[k])) &&
@@ -51,11 +51,11 @@ spec:
       message: an agent may write its own two annotations only, NAME-statement and NAME-vote
       messageExpression: >-
         'agent ' + variables.agent + ' may write its own two annotations only, ' + variables.own[0] + ' and ' + variables.own[1]
-    # All annotations of an object share 256 KiB: none of the agents may leave the others without room to speak.
+    # Annotations share a 256 KiB limit per object, so one agent must not use up the space that the others need.
     - expression: >-
         request.operation != 'UPDATE' ||
         variables.own.map(k, k in variables.after ? size(variables.after[k]) : 0).sum() <= 65536
-      message: statement and vote of one agent may not be longer than 65536 characters together; cite less evidence
+      message: an agent's statement and vote may not be longer than 65536 characters together; cite less evidence
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,7 +1,7 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/decisions-of-people.yaml: edit that one.
-# What people decide carries the name of who asked: the API server has authenticated it, so the executor can rely on it.
-# The operator's own identities can never decide for a person. Who has the right to `restore` Incidents makes those of a
-# lost cluster again with what was decided there; nobody acts on them.
+# A decision must name the authenticated user who made the request, so the executor can trust it. The operator's
+# ServiceAccounts can never write decisions. Users with the `restore` verb may recreate Incidents from a lost cluster with
+# their original decisions; restored Incidents are never acted on.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -49,42 +49,42 @@ spec:
         variables.approval == variables.approvalBefore || !variables.approval.hasValue() ||
         variables.approval.value().approver == request.userInfo.username
       reason: Forbidden
-      message: spec.approval.approver must be the user who asks
+      message: spec.approval.approver must be the requesting user
       messageExpression: >-
-        'spec.approval.approver must be ' + request.userInfo.username + ', the user who asks: nobody approves in the name of another'
+        'spec.approval.approver must be ' + request.userInfo.username + ', the requesting user: you cannot approve for another user'
     - expression: >-
         variables.undo == variables.undoBefore || !variables.undo.hasValue() ||
         variables.undo.value().requester == request.userInfo.username
       reason: Forbidden
-      message: spec.undo.requester must be the user who asks
+      message: spec.undo.requester must be the requesting user
       messageExpression: >-
-        'spec.undo.requester must be ' + request.userInfo.username + ', the user who asks: nobody asks in the name of another'
-    # Only who holds it hands it back, so that the record names whose word let the operator act again.
+        'spec.undo.requester must be ' + request.userInfo.username + ', the requesting user: you cannot request an undo for another user'
+    # Only the holder may release a claim, so the audit trail shows which user let the operator resume.
     - expression: >-
         variables.claim == variables.claimBefore ||
         (variables.claim.hasValue() ? variables.claim : variables.claimBefore).value().by == request.userInfo.username
       reason: Forbidden
       message: >-
-        spec.claim.by must be the user who asks, and only that user removes it again; to hand back what another took over,
-        take it over first
+        spec.claim.by must be the requesting user, and only that user may remove it; to release another user's claim, claim
+        the Incident first
       messageExpression: >-
         variables.claim.hasValue() ?
-        'spec.claim.by must be ' + request.userInfo.username + ', the user who asks: nobody takes over in the name of another' :
-        variables.claimBefore.value().by + ' has taken it over, not ' + request.userInfo.username +
-        ': to hand it back, take it over first'
+        'spec.claim.by must be ' + request.userInfo.username + ', the requesting user: you cannot claim for another user' :
+        variables.claimBefore.value().by + ' holds the claim, not ' + request.userInfo.username +
+        ': to release it, claim the Incident first'
     - expression: >-
         variables.snooze == variables.snoozeBefore || !variables.snooze.hasValue() ||
         variables.snooze.value().by == request.userInfo.username
       reason: Forbidden
-      message: spec.snooze.by must be the user who asks
+      message: spec.snooze.by must be the requesting user
       messageExpression: >-
-        'spec.snooze.by must be ' + request.userInfo.username + ', the user who asks: nobody snoozes in the name of another'
+        'spec.snooze.by must be ' + request.userInfo.username + ', the requesting user: you cannot snooze for another user'
     - expression: >-
         !variables.isOperator || (variables.approval == variables.approvalBefore && variables.undo == variables.undoBefore &&
         variables.claim == variables.claimBefore && variables.snooze == variables.snoozeBefore)
       reason: Forbidden
       message: >-
-        spec.approval, undo, claim and snooze are decisions of people; the operator's own ServiceAccounts may not write them
+        spec.approval, undo, claim and snooze are user decisions; the operator's own ServiceAccounts may not write them
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/ended-incidents-only.yaml: edit that one.
-# The coordinator deletes Incidents that have ended and that nobody pinned, and labels as archived what has. A broken one must
-# not make the others vanish: an open Incident is a decision on its way, and its record is the only proof of what was done.
+# The coordinator may archive only finished Incidents, and delete only those that are also unpinned. A faulty coordinator
+# must not delete an open Incident, which holds a pending decision and the only record of what was changed.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -25,13 +25,13 @@ spec:
         oldObject.status.phase in ['Resolved', 'Escalated', 'Closed']
     - name: before
       expression: "has(oldObject.metadata.labels) ? dyn(oldObject.metadata.labels) : dyn({})"
-    # Lazy: only looked at for an update, which has both objects.
+    # Evaluated lazily and only for updates, where both object and oldObject exist.
     - name: after
       expression: "has(object.metadata.labels) ? dyn(object.metadata.labels) : dyn({})"
   validations:
     - expression: request.operation != 'DELETE' || variables.ended
       reason: Forbidden
-      message: the coordinator may delete Incidents that have ended only
+      message: the coordinator may only delete finished Incidents
     - expression: >-
         request.operation != 'UPDATE' || (
         dyn(object).?spec == dyn(oldObject).?spec &&
@@ -41,15 +41,15 @@ spec:
         variables.after.all(k, k == 'incidentcommander.io/archived' || (k in variables.before && variables.before[k] == variables.after[k])) &&
         variables.before.all(k, k == 'incidentcommander.io/archived' || k in variables.after))
       reason: Forbidden
-      message: the coordinator may change the label incidentcommander.io/archived of an Incident, and nothing else beside its status
+      message: the coordinator may only change the status and the label incidentcommander.io/archived of an Incident
     - expression: request.operation != 'UPDATE' || variables.ended || !('incidentcommander.io/archived' in variables.after)
       reason: Forbidden
-      message: the coordinator may archive Incidents that have ended only
+      message: the coordinator may only archive finished Incidents
     - expression: >-
         request.operation != 'DELETE' || !has(oldObject.metadata.labels) || !('incidentcommander.io/keep' in oldObject.metadata.labels) ||
         oldObject.metadata.labels['incidentcommander.io/keep'] != 'true'
       reason: Forbidden
-      message: an Incident with the label incidentcommander.io/keep=true is kept
+      message: an Incident with the label incidentcommander.io/keep=true may not be deleted by the coordinator
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,8 +1,8 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/executor-not-here.yaml: edit that one.
-# RBAC cannot say "in every namespace but these". A workload that the executor changed in this namespace could mount an
-# agent's key, and one in kube-system could run as an administrator. Guards refuse this namespace, too, and those of Kubernetes
-# where no policy names them (guards/deny_list.py); this holds when the executor itself is not to be trusted.
-# An eviction changes nothing but where a pod runs, respects disruption budgets, and is what draining any node needs.
+# RBAC cannot exclude namespaces. A workload modified in the operator's namespace could mount an agent's key, and one in
+# kube-system could run as an administrator. The guards also deny this namespace, and system namespaces that no policy lists
+# (guards/deny_list.py); admission still applies if the executor is compromised. Evictions are allowed because they only
+# move a pod, respect PodDisruptionBudgets and are required to drain any node.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -24,7 +24,7 @@ spec:
       expression: >-
         !(request.resource.group == '' && request.resource.resource == 'pods' && has(request.subResource) &&
         request.subResource == 'eviction')
-    # Its Lease and the circuit breaker (own-objects-only), status.execution (incident-status-owners), and questions.
+    # The executor's Lease and circuit breaker (own-objects-only), status.execution (incident-status-owners) and reviews.
     - name: is-not-its-own-record
       expression: >-
         !(request.resource.group in ['authentication.k8s.io', 'authorization.k8s.io', 'coordination.k8s.io',
@@ -35,11 +35,11 @@ spec:
   validations:
     - expression: variables.place != 'incident-commander'
       reason: Forbidden
-      message: the executor may write nothing of workloads in its own namespace, and may evict pods only
+      message: the executor may not modify workloads in its own namespace, except to evict pods
     - expression: "!(variables.place in ['kube-system', 'kube-public', 'kube-node-lease'])"
       reason: Forbidden
       message: >-
-        the executor may write nothing in a namespace of Kubernetes itself, and may evict pods only, unless the chart's
+        the executor may not write to a system namespace, except to evict pods, unless the chart's
         value executor.systemNamespaces lists it
 ---
 apiVersion: admissionregistration.k8s.io/v1
@@ -49,7 +49,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
   annotations:
-    # Which of them the value opens, for `incident-commander doctor`.
+    # The system namespaces that executor.systemNamespaces allows, read by `incident-commander doctor`.
     incidentcommander.io/system-namespaces: ""
 spec:
   policyName: executor-not-here.incidentcommander.io

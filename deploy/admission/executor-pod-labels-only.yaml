@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/executor-pod-labels-only.yaml: edit that one.
-# IsolatePod needs the right to patch pods, and RBAC cannot restrict a patch to a field. A pod's image could be changed by
-# the same right: so the executor may change labels of a pod, and nothing else of it.
+# IsolatePod needs permission to patch pods, which would also allow changing an image. RBAC cannot restrict a patch to a
+# field, so this policy limits the executor to pod labels.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

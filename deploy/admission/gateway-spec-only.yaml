@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/gateway-spec-only.yaml: edit that one.
-# The gateway is the part that listens to the outside. It stores alerts in the spec of Incidents; it cannot put words
-# into the agents' mouths, nor tie an Incident to another object.
+# The gateway accepts external traffic and stores alerts in the Incident spec. It must not forge agent statements or votes,
+# or tie an Incident's lifecycle to another object.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -1,7 +1,7 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/incident-status-owners.yaml: edit that one.
-# status of an Incident is written by the coordinator, status.execution by the executor, and by nobody else: so a broken
-# coordinator cannot claim that something was executed, and a broken executor cannot claim a quorum. Who has the right to
-# `restore` Incidents gives one that was restored its status, once; nobody acts on it.
+# Only the executor writes status.execution, and only the coordinator writes the rest of the status. A faulty coordinator
+# therefore cannot fake an execution, nor a faulty executor a quorum. Users with the `restore` verb may set the status of a
+# restored Incident once; restored Incidents are never acted on.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -34,7 +34,7 @@ spec:
     - expression: variables.isCoordinator || variables.isExecutor || variables.isRestored
       reason: Forbidden
       message: >-
-        status of an Incident is written by the coordinator, and status.execution by the executor; people decide in spec
+        status of an Incident is written by the coordinator, and status.execution by the executor; user decisions go in spec
         (kubectl incident approve, reject, undo)
     - expression: "!variables.isCoordinator || variables.before.?execution == variables.after.?execution"
       reason: Forbidden

@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/incident-target-namespace.yaml: edit that one.
-# Whoever may create Incidents in a namespace can have that namespace mended, and no other. Incidents about other
-# namespaces and about cluster-level objects live in the operator's own namespace.
+# Permission to create Incidents in a namespace must trigger remediation only in that namespace. Incidents about other
+# namespaces or cluster-scoped objects belong in the operator's namespace.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -24,15 +24,15 @@ spec:
     - expression: >-
         has(object.spec.targetRef.namespace) && object.spec.targetRef.namespace == request.namespace
       message: >-
-        spec.targetRef.namespace must be the Incident's own namespace; an Incident about a cluster-level object or about
-        another namespace belongs into namespace incident-commander
+        spec.targetRef.namespace must be the Incident's own namespace; an Incident about a cluster-scoped object or about
+        another namespace belongs in namespace incident-commander
       messageExpression: >-
         'spec.targetRef.namespace must be ' + request.namespace + ', the Incident\'s own namespace; an Incident about a ' +
-        'cluster-level object or about another namespace belongs into namespace incident-commander'
-    # Whatever namespace a reference to them may name.
+        'cluster-scoped object or about another namespace belongs in namespace incident-commander'
+    # Applies to cluster-scoped kinds even if the reference specifies a namespace.
     - expression: "!(object.spec.targetRef.kind in ['Node', 'PersistentVolume', 'Namespace', 'StorageClass'])"
       message: >-
-        spec.targetRef is a cluster-level object, which is in no namespace; an Incident about it belongs into namespace
+        spec.targetRef is a cluster-scoped object, which is in no namespace; an Incident about it belongs in namespace
         incident-commander
 ---
 apiVersion: admissionregistration.k8s.io/v1

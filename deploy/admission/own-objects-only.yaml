@@ -1,8 +1,7 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/own-objects-only.yaml: edit that one.
-# RBAC cannot restrict a create by name. Coordinator, executor and agents may each write the Lease that is named as their
-# ServiceAccount, the executor the ConfigMaps of the circuit breaker and of past attempts, the coordinator the records of
-# ended Incidents and the costs of language models, and an agent those of its journal of changes: no other Lease or
-# ConfigMap.
+# RBAC cannot restrict create by name. This policy limits each component to the Lease named after its ServiceAccount, and to
+# its own ConfigMaps: circuit breaker and past attempts (executor), Incident records and language model costs (coordinator),
+# change journal (agents).
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -37,7 +36,7 @@ spec:
         request.resource.resource != 'leases' ||
         (request.namespace == 'incident-commander' && variables.name == variables.account)
       reason: Forbidden
-      message: of Leases each identity may write its own only, in namespace incident-commander
+      message: each component may only write its own Lease in namespace incident-commander
       messageExpression: >-
         variables.account + ' may write one Lease only: incident-commander/' + variables.account
     - expression: >-
@@ -53,9 +52,9 @@ spec:
         variables.name.startsWith('incident-commander-changes-' + variables.account.replace('agent-', '') + '-'))))
       reason: Forbidden
       message: >-
-        of ConfigMaps the executor may write incident-commander-circuit-breaker and incident-commander-attempts in
-        incident-commander only, the coordinator the records of ended Incidents and the costs of language models, an
-        agent those of its own journal of changes, and the gateway none
+        each component may only write its own ConfigMaps in incident-commander: incident-commander-circuit-breaker and
+        incident-commander-attempts (executor), Incident records and language model costs (coordinator), its own change
+        journal (agent), none (gateway)
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,9 +1,9 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/people-decide-only.yaml: edit that one.
-# To decide (approve, reject, undo, claim, snooze) is to patch an Incident, and RBAC knows no fields. Who may patch
-# Incidents but not update them (ClusterRole incident-approver) may decide, and change nothing else: an erased vote would
-# stall a round, a changed alert would send the agents elsewhere. Whoever may also update Incidents may change the rest; the
-# operator's own identities have policies of their own. Nor may who creates Incidents but may not update them
-# (incident-reporter: the token of Alertmanager) say more with a new one than what happened to what.
+# Decisions (approve, reject, undo, claim, snooze) are patches, and RBAC cannot restrict fields. Users with patch but not
+# update permission (ClusterRole incident-approver) may change only the decision fields: deleting a vote would stall a
+# round, and editing an alert would mislead the agents. Users with create but not update permission (incident-reporter, used
+# by Alertmanager) may only report a problem and its target. Users with update permission are not restricted here, and the
+# operator's ServiceAccounts have separate policies.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -41,7 +41,7 @@ spec:
       expression: dyn(oldObject.metadata)
     - name: metaAfter
       expression: dyn(object.metadata)
-    # What the API server itself keeps changes with every write.
+    # Ignore metadata that the API server updates on every write.
     - name: metaChanged
       expression: >-
         (variables.metaAfter.map(k, k).filter(k, !(k in variables.metaBefore) || variables.metaBefore[k] != variables.metaAfter[k]) +
@@ -50,33 +50,35 @@ spec:
   validations:
     - expression: request.operation != 'UPDATE' || variables.changed.size() == 0
       reason: Forbidden
-      message: who may patch Incidents but not update them may change spec.approval, undo, claim and snooze only
+      message: without permission to update Incidents, you may change spec.approval, undo, claim and snooze only
       messageExpression: >-
         request.userInfo.username + ' may change spec.approval, undo, claim and snooze of an Incident only (kubectl incident ' +
         'approve, reject, undo, claim, snooze), not spec.' + variables.changed.join(', spec.') +
-        '; to change the rest takes the right to update incidents.incidentcommander.io'
+        '; other changes require permission to update incidents.incidentcommander.io'
     - expression: request.operation != 'UPDATE' || variables.metaChanged.size() == 0
       reason: Forbidden
-      message: who may patch Incidents but not update them may not change their metadata
+      message: changing the metadata of an Incident requires permission to update Incidents
       messageExpression: >-
         request.userInfo.username + ' may change spec.approval, undo, claim and snooze of an Incident only (kubectl incident ' +
         'approve, reject, undo, claim, snooze), not metadata.' + variables.metaChanged.join(', metadata.') +
-        '; to change the rest takes the right to update incidents.incidentcommander.io'
+        '; other changes require permission to update incidents.incidentcommander.io'
     - expression: >-
         request.operation != 'CREATE' || (!has(object.metadata.finalizers) && !has(object.metadata.ownerReferences))
       reason: Forbidden
-      message: who may create Incidents but not update them may give a new one no finalizers and no ownerReferences
+      message: creating an Incident with finalizers or ownerReferences requires permission to update Incidents
     - expression: >-
         request.operation != 'CREATE' || !has(object.metadata.annotations) || !object.metadata.annotations.exists(k,
         k.startsWith('incidentcommander.io/') && (k.endsWith('-statement') || k.endsWith('-vote')))
       reason: Forbidden
-      message: statements and votes are written by the agents only; who may create Incidents but not update them may give a new one none
+      message: >-
+        statements and votes are written by the agents only; creating an Incident with them requires permission to update
+        Incidents
     - expression: >-
         request.operation != 'CREATE' || !['approval', 'claim', 'snooze', 'undo'].exists(k, k in variables.after)
       reason: Forbidden
       message: >-
-        who may create Incidents but not update them may not decide with a new one: no spec.approval, undo, claim or snooze
-        (they are for what was shown)
+        creating an Incident with spec.approval, undo, claim or snooze requires permission to update Incidents; create it
+        first, then review it and decide
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/admission/rules-of-people.yaml: edit that one.
-# What rules the operator is written by people: voters and their keys, policies, runbooks. Who counts votes can make no
-# voters, and who acts can make no rules, whatever RBAC may grant by mistake.
+# Only users may write the resources that govern the operator: Agents and their keys, policies and Runbooks. The coordinator
+# cannot add voters and the executor cannot change its rules, even if RBAC grants that by mistake.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -28,8 +28,8 @@ spec:
         request.userInfo.username == 'system:serviceaccount:incident-commander:coordinator'
       reason: Forbidden
       message: >-
-        Agents, policies and Runbooks are written by people; of the operator's own ServiceAccounts the
-        coordinator alone may write their status
+        the operator's ServiceAccounts may not write Agents, policies or Runbooks, except that the coordinator may write
+        their status
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

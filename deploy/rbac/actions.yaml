@@ -1,7 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/rbac/actions.yaml: edit that one.
-# What the enabled actions write. The executor does it, with a certificate; the verification agent may try it: the
-# admission policy agents-dry-run-only refuses every one of its requests that is not a dry-run.
-# Made of files/actions.yaml of the chart, for the actions that its values enable.
+# Write permissions for the enabled actions, generated from the chart's files/actions.yaml. The executor uses them to apply
+# certified plans. The admission policy agents-dry-run-only limits the verification agent to dry runs.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/rbac/agent-diagnosis.yaml: edit that one.
-# What diagnosis reads beyond the other agents.
-# Rules are in alphabetical order of group and resource; each says why it is there.
+# Additional read permissions for the diagnosis agent.
+# Rules are sorted by API group and resource, each with its purpose.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -8,52 +8,52 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # Is a ConfigMap, or a key that a pod refers to, missing; what does an application call?
+  # Detect missing ConfigMaps and keys, and discover an application's dependencies.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list]
-  # What stands behind a service where there are no slices; may a pod run under the account that it names?
+  # Find Service backends when there are no EndpointSlices; check that a pod's ServiceAccount exists.
   - apiGroups: [""]
     resources: [endpoints, serviceaccounts]
     verbs: [get, list]
-  # Why a container ended is often told only by its last lines.
+  # The last log lines are often the only record of why a container exited.
   - apiGroups: [""]
     resources: [pods/log]
     verbs: [get]
-  # What does a custom resource say that a workload is made from, or needs? Whoever has others grants them to the
-  # ServiceAccount agent-diagnosis in the same way; which there are, it asks the API server.
+  # Read custom resources that own a workload or that it depends on. To add API groups, grant them to the ServiceAccount
+  # agent-diagnosis; the agent finds them through API discovery.
   - apiGroups: [acme.cert-manager.io, apps.kruise.io, argoproj.io, bitnami.com, ceph.rook.io, cert-manager.io, cilium.io, cluster.x-k8s.io, consul.hashicorp.com, core.strimzi.io, crd.projectcalico.org, elbv2.k8s.aws, external-secrets.io, flagger.app, helm.toolkit.fluxcd.io, kafka.strimzi.io, karpenter.sh, keda.sh, kuma.io, kustomize.toolkit.fluxcd.io, longhorn.io, networking.istio.io, policy.linkerd.io, postgresql.cnpg.io, rabbitmq.com, security.istio.io, serving.knative.dev, source.toolkit.fluxcd.io, tekton.dev, velero.io]
     resources: [analysisruns, applications, authorizationpolicies, backups, backupstoragelocations, canaries, cephclusters, certificaterequests, certificates, challenges, ciliumclusterwidenetworkpolicies, ciliumnetworkpolicies, clonesets, clusterissuers, clusters, clustersecretstores, configurations, daemonsets, destinationrules, externalsecrets, gitrepositories, globalnetworkpolicies, helmcharts, helmreleases, helmrepositories, issuers, kafkaconnectors, kafkaconnects, kafkas, kafkatopics, kustomizations, machines, meshtrafficpermissions, networkpolicies, nodeclaims, nodepools, ocirepositories, orders, peerauthentications, pipelineruns, rabbitmqclusters, revisions, rollouts, scaledjobs, scaledobjects, schedules, sealedsecrets, secretstores, serverauthorizations, serviceintentions, services, statefulsets, strimzipodsets, targetgroupbindings, trafficpermissions, virtualservices, volumes, workflows]
     verbs: [get, list]
-  # Which webhook refuses objects, or is away?
+  # Identify webhooks that reject objects or are unavailable.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations, validatingwebhookconfigurations]
     verbs: [get, list]
-  # Which part of the API does not answer?
+  # Identify unavailable APIServices.
   - apiGroups: [apiregistration.k8s.io]
     resources: [apiservices]
     verbs: [get, list]
-  # Who sets requests?
+  # Identify autoscalers that set resource requests.
   - apiGroups: [autoscaling.k8s.io]
     resources: [verticalpodautoscalers]
     verbs: [get, list]
-  # When did a node, or a part of the control plane, last say that it lives?
+  # Heartbeats of nodes and control plane components.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, list]
-  # Where does a gateway send requests?
+  # Gateway API routing.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes]
     verbs: [get, list]
-  # Who serves an ingress?
+  # Identify the controller of an Ingress.
   - apiGroups: [networking.k8s.io]
     resources: [ingressclasses]
     verbs: [get, list]
-  # Was an account of a workload given what it is refused?
+  # Check the permissions of a workload's ServiceAccount.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [rolebindings, roles]
     verbs: [get, list]
-  # Which node holds a volume?
+  # Find the node that a volume is attached to.
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]
     verbs: [get, list]

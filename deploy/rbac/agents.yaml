@@ -53,9 +53,9 @@ metadata:
     app.kubernetes.io/part-of: incident-commander
 automountServiceAccountToken: false
 ---
-# The six agents look and speak. What all of them read, and the two annotations by which each of them speaks.
-# That a Secret or a key of one is missing is told by the kubelet's events and waiting messages: no agent reads Secrets.
-# Rules are in alphabetical order of group and resource; each says why it is there.
+# Permissions shared by the six agents: read evidence, and write their statement and vote annotations. Agents do not read
+# Secrets; they detect missing Secrets and keys from kubelet Events and container waiting messages.
+# Rules are sorted by API group and resource, each with its purpose.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -63,11 +63,11 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # What was changed, and what is to stand there again, each voter sees for itself.
+  # Each agent independently checks what changed and which values a revert restores.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get, list]
-  # Evidence: what runs where, what happened to it, and what it may use.
+  # Evidence: pod placement, Events and resource limits.
   - apiGroups: [""]
     resources: [events, limitranges, namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods, resourcequotas, services]
     verbs: [get, list]
@@ -75,7 +75,7 @@ rules:
   - apiGroups: [apps]
     resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets]
     verbs: [get, list]
-  # Evidence: who scales.
+  # Evidence: autoscalers.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list]
@@ -83,19 +83,19 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs, jobs]
     verbs: [get, list]
-  # Evidence: what stands behind a service.
+  # Evidence: Service backends.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list]
-  # Who else votes, what is allowed, what could be done.
+  # Voters, policies and Runbooks.
   - apiGroups: [incidentcommander.io]
     resources: [agents, remediationpolicies, runbooks]
     verbs: [get, list]
-  # To speak: admission holds each agent to its own two annotations. Never status: that is a subresource.
+  # Publish statements and votes. Admission limits each agent to its own annotations. No access to the status subresource.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [get, list, patch, watch]
-  # Evidence: what lies between a client and a pod.
+  # Evidence: the network path from a client to a pod.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]
     verbs: [get, list]
@@ -103,11 +103,11 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list]
-  # Evidence: who is preempted by whom.
+  # Evidence: priorities and preemption.
   - apiGroups: [scheduling.k8s.io]
     resources: [priorityclasses]
     verbs: [get, list]
-  # Evidence: can a volume grow?
+  # Evidence: support for volume expansion.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
@@ -210,7 +210,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # The circuit breaker and past attempts: what would not be carried out is not proposed and not voted for.
+  # Read the circuit breaker and past attempts, to avoid proposing or approving a plan that the executor would refuse.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-circuit-breaker, incident-commander-attempts]
@@ -233,7 +233,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # The circuit breaker and past attempts: what would not be carried out is not proposed and not voted for.
+  # Read the circuit breaker and past attempts, to avoid proposing or approving a plan that the executor would refuse.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-circuit-breaker, incident-commander-attempts]
@@ -256,7 +256,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # The circuit breaker and past attempts: what would not be carried out is not proposed and not voted for.
+  # Read the circuit breaker and past attempts, to avoid proposing or approving a plan that the executor would refuse.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-circuit-breaker, incident-commander-attempts]
@@ -279,7 +279,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # The circuit breaker and past attempts: what would not be carried out is not proposed and not voted for.
+  # Read the circuit breaker and past attempts, to avoid proposing or approving a plan that the executor would refuse.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-circuit-breaker, incident-commander-attempts]
@@ -302,7 +302,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # The circuit breaker and past attempts: what would not be carried out is not proposed and not voted for.
+  # Read the circuit breaker and past attempts, to avoid proposing or approving a plan that the executor would refuse.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-circuit-breaker, incident-commander-attempts]
@@ -325,7 +325,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # The circuit breaker and past attempts: what would not be carried out is not proposed and not voted for.
+  # Read the circuit breaker and past attempts, to avoid proposing or approving a plan that the executor would refuse.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-circuit-breaker, incident-commander-attempts]

@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/rbac/changes.yaml: edit that one.
-# The journal of changes: two agents watch what people and controllers change, and each remembers it for itself.
-# Rules are in alphabetical order of group and resource; each says why it is there.
+# Change journal: two agents watch for changes by users and controllers, and each keeps an independent journal.
+# Rules are sorted by API group and resource, each with its purpose.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -8,7 +8,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # What programs are configured with, and where they may run. No Secrets.
+  # Application configuration and placement. No Secrets.
   - apiGroups: [""]
     resources: [configmaps, limitranges, nodes, resourcequotas, services]
     verbs: [list, watch]
@@ -20,19 +20,19 @@ rules:
   - apiGroups: [apps]
     resources: [daemonsets, deployments, statefulsets]
     verbs: [list, watch]
-  # Who scales.
+  # Autoscalers.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [list, watch]
-  # What runs at times.
+  # Batch workloads.
   - apiGroups: [batch]
     resources: [cronjobs]
     verbs: [list, watch]
-  # Where a gateway sends requests.
+  # Gateway API routing.
   - apiGroups: [gateway.networking.k8s.io]
     resources: [httproutes]
     verbs: [list, watch]
-  # What lies between a client and a pod.
+  # The network path from a client to a pod.
   - apiGroups: [networking.k8s.io]
     resources: [ingresses, networkpolicies]
     verbs: [list, watch]
@@ -40,7 +40,7 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [list, watch]
-  # Who may do what.
+  # RBAC permissions.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [clusterrolebindings, clusterroles, rolebindings, roles]
     verbs: [list, watch]
@@ -63,7 +63,7 @@ subjects:
     name: agent-verification
     namespace: incident-commander
 ---
-# What both remember is read by all who judge a plan, and by who carries it out.
+# Every component that evaluates or executes a plan reads both journals.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -82,7 +82,7 @@ rules:
     resources: [configmaps]
     resourceNames: [incident-commander-changes-verification-0, incident-commander-changes-verification-1, incident-commander-changes-verification-2, incident-commander-changes-verification-3]
     verbs: [get]
-  # For whom a fix was taken back: for people, who otherwise read that the operator changed something.
+  # Attribute an undo to the user who requested it, rather than to the operator.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-attempts]
@@ -100,7 +100,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
-  # Its own journal: nobody else writes it.
+  # Only this agent writes its journal.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-changes-detection-0, incident-commander-changes-detection-1, incident-commander-changes-detection-2, incident-commander-changes-detection-3]
@@ -118,7 +118,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
-  # Its own journal: nobody else writes it.
+  # Only this agent writes its journal.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-changes-verification-0, incident-commander-changes-verification-1, incident-commander-changes-verification-2, incident-commander-changes-verification-3]

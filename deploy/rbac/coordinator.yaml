@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/rbac/coordinator.yaml: edit that one.
-# The coordinator counts votes and writes status. It cannot write to a workload, to a Secret or to what rules it.
-# Rules are in alphabetical order of group and resource; each says why it is there.
+# The coordinator counts votes and writes status. It cannot modify workloads, Secrets or its own policies.
+# Rules are sorted by API group and resource, each with its purpose.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -21,11 +21,11 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [create]
-  # Does the ConfigMap hold what was written to it?
+  # Verify that a ConfigMap contains the values that were written.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get]
-  # Does the workload do well, is a cited fact true? No Secrets, no logs.
+  # Check workload health and cited facts. No Secrets or logs.
   - apiGroups: [""]
     resources: [events, limitranges, namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods, resourcequotas, services]
     verbs: [get, list]
@@ -33,7 +33,7 @@ rules:
   - apiGroups: [apps]
     resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets]
     verbs: [get, list]
-  # Health of what scales.
+  # Health of autoscalers.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list]
@@ -41,23 +41,23 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs, jobs]
     verbs: [get, list]
-  # Does a service have endpoints?
+  # Check that a Service has endpoints.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list]
-  # Public keys of the voters, the policies in force, the runbooks. Read only: who counts votes makes no voters and no rules.
+  # Public keys, policies and Runbooks. Read-only, so the coordinator cannot add voters or change rules.
   - apiGroups: [incidentcommander.io]
     resources: [agents, notificationpolicies, remediationpolicies, runbooks]
     verbs: [get, list]
-  # What to decide about, as it changes; what ended long ago is archived (a label), and deleted later.
+  # Watch Incidents; label old ones as archived and delete them later.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [delete, get, list, patch, watch]
-  # Quarantine and suspicion; what was said, decided and done; whether a policy is understood.
+  # Record agent quarantine and suspicion, Incident progress and policy validity.
   - apiGroups: [incidentcommander.io]
     resources: [agents/status, incidents/status, notificationpolicies/status, remediationpolicies/status]
     verbs: [patch]
-  # What an outage costs.
+  # Outage cost estimates.
   - apiGroups: [incidentcommander.io]
     resources: [serviceprofiles]
     verbs: [list]
@@ -101,13 +101,13 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # Attempts that guards may still ask for when their Incident is gone.
+  # Past attempts, which guards still need after their Incident is deleted.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-attempts]
     verbs: [get]
-  # A small record of each Incident that ended, for reports of whole months. RBAC cannot restrict a create by name; the
-  # admission policy own-objects-only does.
+  # Summary records of finished Incidents, for monthly reports. RBAC cannot restrict a create by name; the admission policy
+  # own-objects-only does.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
@@ -115,12 +115,12 @@ rules:
     resources: [configmaps]
     resourceNames: [incident-commander-record-01, incident-commander-record-02, incident-commander-record-03, incident-commander-record-04, incident-commander-record-05, incident-commander-record-06, incident-commander-record-07, incident-commander-record-08, incident-commander-record-09, incident-commander-record-10, incident-commander-record-11, incident-commander-record-12]
     verbs: [get, patch]
-  # What people imported, for a model to compare with, where there is one.
+  # Imported records, for similarity search if a model is configured.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-imported-0, incident-commander-imported-1, incident-commander-imported-2, incident-commander-imported-3]
     verbs: [get]
-  # What language models cost so far, where some are asked.
+  # Accumulated language model costs.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-model-costs]
@@ -133,7 +133,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, list]
-  # There is one coordinator at a time: its own Lease.
+  # Leader election.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [coordinator]

@@ -1,8 +1,7 @@
 # Made by `make manifests` of charts/incident-commander/templates/rbac/executor.yaml: edit that one.
-# The executor is the only identity that may write to workloads, and it writes only what a certificate proves. What the
-# enabled actions write is in actions.yaml; this is the rest.
-# No right to exec, to Secrets, to RBAC, to ServiceAccounts, to CRDs or to its own policies.
-# Rules are in alphabetical order of group and resource; each says why it is there.
+# Only the executor may modify workloads, and only with a valid certificate. Its write permissions for actions are in
+# actions.yaml. It cannot exec into pods, access Secrets, or modify RBAC, ServiceAccounts, CRDs or its own policies.
+# Rules are sorted by API group and resource, each with its purpose.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -23,7 +22,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [get]
-  # The target, what belongs to it and whether its namespace is opted in, read again just before the write.
+  # Re-read the target, its related objects and the namespace opt-in just before writing.
   - apiGroups: [""]
     resources: [namespaces, nodes, persistentvolumeclaims, persistentvolumes, pods, services]
     verbs: [get, list]
@@ -31,7 +30,7 @@ rules:
   - apiGroups: [apps]
     resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets]
     verbs: [get, list]
-  # The target, or who else scales it.
+  # The target, or an autoscaler that scales it.
   - apiGroups: [autoscaling]
     resources: [horizontalpodautoscalers]
     verbs: [get, list]
@@ -39,7 +38,7 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs, jobs]
     verbs: [get, list]
-  # Escalate hands over any known kind of target, which is read before.
+  # The Escalate action reads its target, which can be of any supported kind.
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs: [get, list]
@@ -47,15 +46,15 @@ rules:
   - apiGroups: [incidentcommander.io]
     resources: [agents, remediationpolicies, runbooks]
     verbs: [get, list]
-  # What is to be carried out, as it changes.
+  # Watch for plans to execute.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [get, list, watch]
-  # Intent before a write and outcome after it. Admission holds it to status.execution.
+  # Intent before a write and outcome after it. Admission limits this to status.execution.
   - apiGroups: [incidentcommander.io]
     resources: [incidents/status]
     verbs: [patch]
-  # What restricts the target's traffic: LimitTraffic is refused beside another NetworkPolicy.
+  # LimitTraffic is refused if another NetworkPolicy already applies to the target.
   - apiGroups: [networking.k8s.io]
     resources: [networkpolicies]
     verbs: [get, list]
@@ -63,7 +62,7 @@ rules:
   - apiGroups: [policy]
     resources: [poddisruptionbudgets]
     verbs: [get, list]
-  # Can a volume of this class grow?
+  # Check that the StorageClass supports volume expansion.
   - apiGroups: [storage.k8s.io]
     resources: [storageclasses]
     verbs: [get, list]
@@ -95,7 +94,7 @@ rules:
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]
-  # The circuit breaker, which the executor opens and a person closes; and what guards may still ask of past attempts.
+  # The circuit breaker (tripped by the executor, reset by a user) and the past attempts that guards need.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-circuit-breaker, incident-commander-attempts]
@@ -104,7 +103,7 @@ rules:
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [create]
-  # There is one executor at a time: its own Lease.
+  # Leader election.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     resourceNames: [executor]

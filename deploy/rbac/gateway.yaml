@@ -1,6 +1,6 @@
 # Made by `make manifests` of charts/incident-commander/templates/rbac/gateway.yaml: edit that one.
 # The gateway turns alerts into Incidents. It reads just enough to find an alert's target, and writes nothing else.
-# Rules are in alphabetical order of group and resource; each says why it is there.
+# Rules are sorted by API group and resource, each with its purpose.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -17,23 +17,23 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # An alert names a pod, a claim, a node or a service: is it there, and who controls it?
+  # Look up the pod, PVC, node or Service named in an alert, and its controller.
   - apiGroups: [""]
     resources: [namespaces, nodes, persistentvolumeclaims, pods, services]
     verbs: [get]
-  # Exporters of nodes often tell an address only: whose is it?
+  # Map an IP address to a node, because node exporters often report only the address.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [list]
-  # Up the owners to the top controller.
+  # Follow ownerReferences to the top-level controller.
   - apiGroups: [apps]
     resources: [daemonsets, deployments, replicasets, statefulsets]
     verbs: [get]
-  # Whose token is this?
+  # Authenticate the sender's token.
   - apiGroups: [authentication.k8s.io]
     resources: [tokenreviews]
     verbs: [create]
-  # May that user create Incidents in the alert's namespace?
+  # Check that the sender may create Incidents in the alert's namespace.
   - apiGroups: [authorization.k8s.io]
     resources: [subjectaccessreviews]
     verbs: [create]
@@ -45,7 +45,7 @@ rules:
   - apiGroups: [batch]
     resources: [cronjobs, jobs]
     verbs: [get]
-  # An alert is stored before it is acknowledged; repeats join the Incident that is open. Never status: that is a subresource.
+  # Store an alert before acknowledging it, and add repeats to the open Incident. No access to the status subresource.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [create, get, list, patch]

@@ -1,5 +1,5 @@
 # Made by `make manifests` of charts/incident-commander/templates/rbac/people.yaml: edit that one.
-# For people, and for Alertmanager. Nothing is bound here: bind them as your organisation asks for.
+# Roles for users and Alertmanager. The chart does not bind them.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -7,14 +7,12 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # Who voted, by which keys, and under which policy. Cluster-scoped: a RoleBinding does not give them, so bind
-  # incident-verifier beside it.
+  # Voters, public keys and policies. These are cluster-scoped, so with a RoleBinding also bind incident-verifier.
   - apiGroups: [incidentcommander.io]
     resources: [agents, notificationpolicies, remediationpolicies, runbooks]
     verbs: [get, list, watch]
-  # To decide is to patch spec. Admission proves that who is named is who asks, and refuses any other
-  # change (people-decide-only) to whoever may not also `update` Incidents: so never add that verb here.
-  # Bind it by RoleBinding to allow it in one namespace only.
+  # Decisions are patches to spec. Admission checks the user's name and denies other changes (people-decide-only) unless the
+  # user may `update` Incidents, so never add that verb here. Use a RoleBinding to limit this to one namespace.
   - apiGroups: [incidentcommander.io]
     resources: [incidents]
     verbs: [get, list, patch, watch]
@@ -39,8 +37,8 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # Public keys of the voters, policies and Runbooks: what a plan is verified against (kubectl incident verify, and
-  # before approve asks). Cluster-scoped and nothing of them secret: bind it by ClusterRoleBinding to every approver.
+  # Public keys, policies and Runbooks, which kubectl incident verify and approve check a plan against. They are
+  # cluster-scoped and not sensitive: bind this role to every approver with a ClusterRoleBinding.
   - apiGroups: [incidentcommander.io]
     resources: [agents, notificationpolicies, remediationpolicies, runbooks]
     verbs: [get, list, watch]
@@ -51,16 +49,15 @@ metadata:
   name: incident-viewer
   labels:
     app.kubernetes.io/part-of: incident-commander
-    # Whoever may view a namespace sees its Incidents.
+    # Aggregated into the view role.
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
-  # To read along.
+  # Read-only access.
   - apiGroups: [incidentcommander.io]
     resources: [incidents, serviceprofiles]
     verbs: [get, list, watch]
 ---
-# For reports of whole months (incident-commander report month) and for what was seen before (kubectl incident similar),
-# which tell of the Incidents of all namespaces.
+# For incident-commander report month and kubectl incident similar, which show Incidents from all namespaces.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -74,7 +71,7 @@ rules:
     resources: [configmaps]
     resourceNames: [incident-commander-record-01, incident-commander-record-02, incident-commander-record-03, incident-commander-record-04, incident-commander-record-05, incident-commander-record-06, incident-commander-record-07, incident-commander-record-08, incident-commander-record-09, incident-commander-record-10, incident-commander-record-11, incident-commander-record-12]
     verbs: [get]
-  # What was imported beside them.
+  # Imported records.
   - apiGroups: [""]
     resources: [configmaps]
     resourceNames: [incident-commander-imported-0, incident-commander-imported-1, incident-commander-imported-2, incident-commander-imported-3]
@@ -89,7 +86,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: incident-commander
 rules:
-  # RBAC cannot restrict a create by name: bind it to people who may make ConfigMaps in this namespace.
+  # RBAC cannot restrict a create by name: bind this only to users who may create ConfigMaps in this namespace.
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create]

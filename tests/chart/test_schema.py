@@ -145,7 +145,7 @@ class TestWhatCannotBeMeantTogether:
     )
     def test_labels_by_which_pods_are_found_cannot_be_overridden(self, label: str) -> None:
         said = self.refused(f"podLabels.{label.replace('.', chr(92) + '.')}=mine")
-        assert f"podLabels: {label} is a label by which the chart finds its own pods" in said
+        assert f"podLabels: {label} is reserved for the chart's pod selectors" in said
 
     def test_other_labels_are_put_on_every_pod(self) -> None:
         rendered = [m for m in yaml.safe_load_all(template("--set", "podLabels.team=sre")) if m]

@@ -57,6 +57,6 @@ def test_the_sample_policies_of_messages_are_understood() -> None:
 
 
 def test_the_readme_lists_every_admission_policy_and_no_other() -> None:
-    table = (DEPLOY / "README.md").read_text().partition("## What admission adds")[2]
+    table = (DEPLOY / "README.md").read_text().partition("## Admission policies")[2]
     listed = re.findall(r"^\| `([a-z-]+)` \|", table, re.MULTILINE)
     assert sorted(listed) == sorted(file.stem for file in (DEPLOY / "admission").glob("*.yaml"))

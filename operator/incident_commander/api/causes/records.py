@@ -1286,8 +1286,8 @@ class Cause(enum.StrEnum):
         "A custom resource that others depend on reports a failed or stuck status.",
         object="the custom resource",
         facts="reason remedy",
-        explains=f"{_REVISION_SYMPTOMS} {_CALLER_SYMPTOMS} {_SERVICE_SYMPTOMS} RolloutStuck TLSCertificateInvalid ScaledToZero "
-        "VolumeClaimPending UnschedulableVolume DatabaseCredentialsInvalid",
+        explains=f"{_REVISION_SYMPTOMS} {_CALLER_SYMPTOMS} {_SERVICE_SYMPTOMS} RolloutStuck "
+        "TLSCertificateInvalid ScaledToZero VolumeClaimPending UnschedulableVolume DatabaseCredentialsInvalid",
         in_chains=True,
         next_steps=(
             "Check its status and events: kubectl describe ${object.kind} ${object.name} -n ${object.namespace}",
