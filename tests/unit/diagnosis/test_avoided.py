@@ -10,10 +10,10 @@ from incident_commander.api.statement import Hypothesis
 @pytest.mark.parametrize(
     ("cause", "remedy", "warning"),
     [
-        (Cause.TLS_CERTIFICATE_INVALID, "Have it renewed.", "switching off the check of certificates"),
+        (Cause.TLS_CERTIFICATE_INVALID, "Have it renewed.", "disabling certificate verification"),
         (Cause.TLS_CERTIFICATE_INVALID, "Start it with --kubelet-insecure-tls.", ""),
-        (Cause.NODE_NOT_READY, "Restart its kubelet.", "deleting its pods by force"),
-        (Cause.ADMISSION_REFUSED, "Mend the Service of the webhook.", "deleting pods that still run"),
+        (Cause.NODE_NOT_READY, "Restart its kubelet.", "force-deleting the node's pods"),
+        (Cause.ADMISSION_REFUSED, "Mend the Service of the webhook.", "deleting running pods"),
         (Cause.CONFIGURATION_CHANGED, "Correct ConfigMap settings.", "a rollback of the workload"),
         (Cause.MEMORY_LIMIT_TOO_LOW, "Delete the pod.", ""),
     ],

@@ -16,7 +16,7 @@ from incident_commander.evidence.owners import teams
 from incident_commander.planning.template import expand, values_of
 
 _SAME_REVISION = "a rollback: other pods of the same revision are well"
-_PLATFORM = "whoever runs the cluster"
+_PLATFORM = "the cluster administrators"
 _SYSCTLS = ("fileWatches", "memoryMaps")
 """Limits that only a node has."""
 

@@ -17,10 +17,10 @@ bad:
     message: "spec.steps: Too many: 5: must have at most 4 items"
   - what: something after Escalate
     spec: {steps: [{name: ask, action: Escalate}, {name: cordon, action: CordonNode}]}
-    message: "Escalate hands over to people: it can stand once, as the last step"
+    message: "Escalate may appear only once, as the last step"
   - what: Escalate twice
     spec: {steps: [{name: ask, action: Escalate}, {name: ask-again, action: Escalate}]}
-    message: "Escalate hands over to people: it can stand once, as the last step"
+    message: "Escalate may appear only once, as the last step"
   - what: two steps of one name
     spec: {steps: [{name: a, action: CordonNode}, {name: a, action: UncordonNode}]}
     message: 'spec.steps[1]: Duplicate value: {"name":"a"}'

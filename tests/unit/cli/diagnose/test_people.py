@@ -27,7 +27,7 @@ def case(*objects: dict) -> Case:
 
 class TestWhatNotToDo:
     def test_is_what_usually_does_not_help_against_the_cause(self) -> None:
-        assert avoided(found(Cause.CONFIG_MISSING)) == "a restart: new pods ask for the same"
+        assert avoided(found(Cause.CONFIG_MISSING)) == "a restart: new pods need the same configuration"
         known = {"dependency": "Service/shop/db", "dependent": "Deployment/shop/web"}
         assert "Deployment/shop/web" in avoided(found(Cause.DEPENDENCY_DOWN, **known))
 
@@ -54,9 +54,9 @@ class TestWhoMendsIt:
         node = TargetRef(api_version="v1", kind="Node", name="node-a")
         dns = WEB.model_copy(update={"namespace": "kube-system", "name": "coredns"})
         assert mender(found(Cause.CRASH_LOOP), case()) == "whoever owns Deployment/shop/web"
-        assert mender(found(Cause.CPU_SATURATED, node), case()) == "whoever runs the cluster"
-        assert mender(found(Cause.DNS_RESOLUTION_FAILURE, dns), case()) == "whoever runs the cluster"
-        assert mender(found(Cause.DATABASE_READ_ONLY, dependency="db"), case()) == "whoever runs db"
+        assert mender(found(Cause.CPU_SATURATED, node), case()) == "the cluster administrators"
+        assert mender(found(Cause.DNS_RESOLUTION_FAILURE, dns), case()) == "the cluster administrators"
+        assert mender(found(Cause.DATABASE_READ_ONLY, dependency="db"), case()) == "the owners of db"
 
 
 @pytest.mark.parametrize("cause", Cause)
@@ -67,4 +67,4 @@ def test_it_names_only_facts_that_the_cause_has(cause: Cause) -> None:
 
 def test_a_limit_of_the_node_is_for_whoever_runs_the_cluster():
     limited = found(Cause.RESOURCE_LIMIT_REACHED).model_copy(update={"facts": {"resource": "fileWatches"}})
-    assert mender(limited, case()) == "whoever runs the cluster"
+    assert mender(limited, case()) == "the cluster administrators"
