@@ -63,6 +63,8 @@ class Change:
     text: str
     symptom: bool = False
     evidence: Citation | None = None
+    rollout: bool = False
+    """True if the entry records a new revision that replaced an earlier one."""
 
 
 def timeline(evidence: Evidence, window: timedelta = WINDOW) -> list[Change]:
@@ -108,11 +110,11 @@ def _list_rollouts(workload: Object, history: list[Revision]) -> Iterator[Change
             text = f"rolled out revision {newer.number}" if newer.number else "rolled out a new revision"
             if all(fields.items(revision.template, "spec", "containers") for revision in (older, newer)):
                 text += f": {', '.join(differences(older.template, newer.template)) or 'the same template'}"
-            yield Change(newer.since, reference(workload), text)
+            yield Change(newer.since, reference(workload), text, rollout=True)
     if history and history[-1].since is not None and len(history) == 1:
         number = history[-1].number
         text = f"rolled out revision {number}, the only one seen" if number > 1 else f"first revision {number}"
-        yield Change(history[-1].since, reference(workload), text)
+        yield Change(history[-1].since, reference(workload), text, rollout=number > 1)
 
 
 def differences(old: Any, new: Any) -> list[str]:

@@ -47,7 +47,7 @@ def seen(*objects: Object, alerts: tuple[Alert, ...] = ()) -> Evidence:
 
 
 def test_a_rollout_is_told_with_what_it_changed() -> None:
-    told = [c for c in timeline(seen(WEB, OLD, NEW)) if "rolled out" in c.text]
+    told = [c for c in timeline(seen(WEB, OLD, NEW)) if c.rollout]
     assert [(c.ref, c.at) for c in told] == [(f"Deployment/{NS}/web", NOW - timedelta(minutes=30))]
     assert (
         "containers[web].image: registry.example.com/shop/web:1.4.0 → registry.example.com/shop/web:1.5.0"
@@ -180,11 +180,11 @@ class TestDifferences:
 
 
 def test_a_revision_whose_predecessors_were_not_read_is_not_called_the_first() -> None:
-    texts = [c.text for c in timeline(seen(WEB, NEW))]
+    texts = [c.text for c in timeline(seen(WEB, NEW)) if c.rollout]
     assert "rolled out revision 2, the only one seen" in texts
     first = copy.deepcopy(NEW)
     first["metadata"]["annotations"] = {"deployment.kubernetes.io/revision": "1"}
-    assert "first revision 1" in [c.text for c in timeline(seen(WEB, first))]
+    assert "first revision 1" in [c.text for c in timeline(seen(WEB, first)) if not c.rollout]
 
 
 class TestRemembered:

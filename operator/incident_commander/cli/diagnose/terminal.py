@@ -144,7 +144,7 @@ def _said(place: str, value: str) -> Text:
 def _last_change(report: Report) -> Change | None:
     """What was done last to the object of the cause."""
     about = str(report.roots[0].cause.object)
-    return next((c for c in reversed(report.changes) if c.ref == about and "rolled out" in c.text), None)
+    return next((c for c in reversed(report.changes) if c.ref == about and c.rollout), None)
 
 
 def _others(report: Report) -> Iterator[RenderableType]:
