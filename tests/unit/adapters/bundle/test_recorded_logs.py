@@ -65,7 +65,7 @@ class TestWhatWasNotSeen:
         found = read_evidence(recorded(tmp_path, chatter(3000)), limits=LIMITS)
         left_out = 3000 - len(found.logs[0].lines)
         (gap,) = gaps_about(found, "log of")
-        assert gap.startswith(f"log of {NS}/{NAME}/web (previous) ({left_out:,} of 3,000 lines): only counted")
+        assert gap.startswith(f"log of {NS}/{NAME}/web (previous) ({left_out:,} of 3,000 lines): counted but not")
         assert "the first record of each pattern were analysed" in gap
 
     def test_bytes_that_were_not_read_are(self, tmp_path: Path) -> None:
