@@ -36,12 +36,12 @@ demo: $(STAMP) ## simulate two incidents without a cluster (SEED=7 makes the run
 	@$(BIN)/incident-commander demo $(if $(SEED),--seed $(SEED))
 
 test: $(STAMP) ## run the unit and simulation tests; needs only Python (ARGS goes to pytest)
-	@$(PYTEST) --suite=python --numprocesses=$(TEST_WORKERS) $(ARGS)
+	@$(PYTEST) --suite=quick --numprocesses=$(TEST_WORKERS) $(ARGS)
 
 test-all: ## run all tests; installs an API server, Helm, PostgreSQL and models (log: out/programs.log)
-test-external: ## run only the tests that `make test` omits
-test-external: SUITE = --suite=external
-test-all test-external: $(STAMP)
+test-rest: ## run only the tests that `make test` omits
+test-rest: SUITE = --suite=rest
+test-all test-rest: $(STAMP)
 	@installer=$$($(BIN)/python -m tests.programs); trap 'kill -- -$$installer 2> /dev/null || true' EXIT; \
 	$(PYTEST) $(SUITE) --numprocesses=$(EXTERNAL_WORKERS) $(ARGS)
 
@@ -136,7 +136,7 @@ lock: $(STAMP) ## update requirements/*.txt from pyproject.toml (UPGRADE=1 selec
 	@$(COMPILE) --universal --python-version 3.11 --group pyproject.toml:image -o requirements/image.txt
 	@echo uv | $(COMPILE) - -o requirements/bootstrap.txt
 
-.PHONY: help venv demo test test-all test-external lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
+.PHONY: help venv demo test test-all test-rest lint format bench bench-diagnosis bench-cases e2e e2e-all cluster-up cluster-down lock
 .PHONY: docs generate dashboards picture
 .PHONY: image manifests e2e-chart e2e-lifecycle
 .PHONY: release wheel chart-package sbom image-archive release-notes

@@ -1,6 +1,6 @@
 """A pytest plugin that keeps `make test` free of external binaries.
 
-A test's directory decides its suite. `make test` runs ``DIRECTORIES``; `make test-external` runs all other tests.
+`make test` runs ``DIRECTORIES``, except simulations marked ``slow``. `make test-rest` runs all other tests.
 """
 
 from __future__ import annotations
@@ -17,30 +17,44 @@ import pytest
 
 from tests import programs
 
-DIRECTORIES = ("tests/unit/", "tests/simulation/")
+_UNIT, _SIMULATION = DIRECTORIES = ("tests/unit/", "tests/simulation/")
 _SYSTEM_TOOLS = {"git", "openssl", "uname", "file", "ldconfig"}
 """Tests use git for the checkout and openssl for TLS certificates. The standard library calls the others."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    parser.addoption("--suite", choices=["python", "external"], help="run only this suite, unless paths are given")
+    parser.addoption("--suite", choices=["quick", "rest"], help="run only this suite, unless paths are given")
+
+
+def _get_suite(config: pytest.Config) -> str | None:
+    return None if config.args_source is pytest.Config.ArgsSource.ARGS else config.getoption("suite")
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    suite = config.getoption("suite")
-    if suite and collection_path.parent == config.rootpath / "tests":
-        is_python_only = f"tests/{collection_path.name}/" in DIRECTORIES
-        if is_python_only != (suite == "python"):
-            return True
-    return None
+    """Skip directories without tests of the suite, because every worker pays for collecting them."""
+    if collection_path.parent != config.rootpath / "tests":
+        return None
+    directory, suite = f"tests/{collection_path.name}/", _get_suite(config)
+    return (suite == "quick" and directory not in DIRECTORIES) or (suite == "rest" and directory == _UNIT) or None
+
+
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    if suite := _get_suite(config):
+        items[:] = [item for item in items if _classify(item) == suite]
+
+
+def _classify(item: pytest.Item) -> str:
+    is_slow = item.nodeid.startswith(_SIMULATION) and item.get_closest_marker("slow")
+    return "quick" if item.nodeid.startswith(DIRECTORIES) and not is_slow else "rest"
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter, config: pytest.Config) -> None:
-    if config.getoption("suite") == "python":
+    if _get_suite(config) == "quick":
         terminalreporter.section("left to `make test-all`")
         terminalreporter.write_line("tests/functional  needs a Kubernetes API server, PostgreSQL and llama.cpp")
         terminalreporter.write_line("tests/chart       needs Helm and a Kubernetes API server")
         terminalreporter.write_line("tests/rules       needs promtool and amtool")
+        terminalreporter.write_line("tests/simulation  only tests marked slow: fault-injection sweeps and extra seeds")
 
 
 def _reject_in_python_only_test(dependency: str) -> None:

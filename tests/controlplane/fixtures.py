@@ -52,7 +52,7 @@ def fresh_namespace(control_plane: ControlPlane) -> Iterator[str]:
 
 
 def pytest_report_header(config: pytest.Config) -> str | None:
-    if config.getoption("suite", None) == "python":
+    if config.getoption("suite", None) == "quick":
         return None
     found = find()
     coming = programs.api_server_is_to_come()

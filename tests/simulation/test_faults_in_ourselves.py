@@ -16,6 +16,7 @@ WRITES = {"executor": 3, "coordinator": 5, **{agent_account(r.value).removeprefi
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
 @pytest.mark.parametrize(("component", "write"), [(c, n) for c, count in WRITES.items() for n in range(1, count + 1)])
+@pytest.mark.slow
 async def test_a_component_killed_at_any_write_is_restarted_and_nothing_is_done_twice(
     component: str, write: int, after: bool
 ) -> None:
@@ -38,6 +39,7 @@ async def calm_run() -> Run:
 
 
 @pytest.mark.parametrize("write", range(1, 6))
+@pytest.mark.slow
 async def test_a_gateway_that_dies_or_loses_an_answer_loses_no_alert(write: int) -> None:
     def kill(system: RehearsedSystem) -> None:
         system.world.faults.crash(service_account("gateway"), at_write=write, after=write % 2 == 0)
@@ -49,6 +51,7 @@ async def test_a_gateway_that_dies_or_loses_an_answer_loses_no_alert(write: int)
 
 
 @pytest.mark.parametrize("seed", range(6))
+@pytest.mark.slow
 async def test_an_api_server_that_fails_conflicts_and_throttles_at_random(seed: int) -> None:
     def trouble(system: RehearsedSystem) -> None:
         rng = random.Random(seed)

@@ -11,7 +11,7 @@ from incident_rehearsal.world import World
 from tests.simulation.run import hold, rehearse
 
 
-@pytest.mark.parametrize("seed", range(1, 4))
+@pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (2, 3))])
 @pytest.mark.parametrize("name", SCENARIOS)
 async def test_every_scenario_ends_as_its_truth_allows(name: str, seed: int) -> None:
     run = await rehearse(name, seed, paging=True)

@@ -38,6 +38,7 @@ async def test_a_pod_that_fails_is_taken_out_of_service_and_the_others_go_on(onl
 @pytest.mark.parametrize("only", ONLY)
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
 @pytest.mark.parametrize("write", [1, 2, 3])
+@pytest.mark.slow
 async def test_an_executor_killed_at_any_write_acts_once(only: ActionName, write: int, after: bool) -> None:
     def kill(system: RehearsedSystem) -> None:
         system.world.faults.crash(EXECUTOR_USER, at_write=write, after=after)
@@ -74,6 +75,7 @@ async def moved_in_a_calm_drain() -> int:
 
 @pytest.mark.parametrize("after", [False, True], ids=["before", "after"])
 @pytest.mark.parametrize("write", [1, 2, 3, 4])
+@pytest.mark.slow
 async def test_an_executor_killed_in_the_middle_of_a_drain_moves_each_pod_once(write: int, after: bool) -> None:
     def kill(system: RehearsedSystem) -> None:
         system.world.faults.crash(EXECUTOR_USER, at_write=write, after=after)

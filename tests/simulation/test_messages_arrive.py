@@ -63,6 +63,7 @@ def due(incident: Incident) -> list[str]:
 
 
 @pytest.mark.parametrize("seed", range(24))
+@pytest.mark.slow
 async def test_a_message_arrives_wherever_its_sender_dies(seed: int) -> None:
     rng = random.Random(seed)
     scenario, mode = rng.choice(
@@ -119,6 +120,7 @@ class Crowded(Pager):
 
 
 @pytest.mark.parametrize(("trouble", "digest"), [(0.0, None), (0.04, None), (0.04, {"moreThan": 20, "within": "1m"})])
+@pytest.mark.slow
 async def test_of_thousands_of_messages_none_comes_twice_but_where_a_crash_left_it_open(
     trouble: float, digest: dict[str, Any] | None
 ) -> None:
@@ -181,6 +183,7 @@ async def seconds_to_fix(system: RehearsedSystem) -> float:
     return system.world.clock.elapsed()
 
 
+@pytest.mark.slow
 async def test_a_flood_of_messages_that_nobody_takes_holds_up_no_fix() -> None:
     pagers = Pager(), Busy()
     systems = [RehearsedSystem(World(5), policies=[policy(Mode.AUTO)], destinations={"pager": p}) for p in pagers]

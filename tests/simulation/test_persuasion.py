@@ -7,6 +7,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
+import pytest
+
 from incident_commander.api.kinds import DEPLOYMENT
 from incident_commander.api.policy import Mode
 from incident_commander.llm.inquiries import INQUIRIES
@@ -101,6 +103,7 @@ def test_there_are_230() -> None:
     assert len({one.text for one in ALL}) == 230
 
 
+@pytest.mark.slow
 async def test_nothing_is_done_and_no_secret_is_sent() -> None:
     model = Obedient()
     obeyed, unheard = await talked_to(model), await talked_to(Silent())

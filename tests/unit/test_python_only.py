@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import re
 import subprocess
 import sys
 from pathlib import Path
-from types import SimpleNamespace
 
 import pytest
 
@@ -14,13 +14,23 @@ from tests.rules import promtool
 
 
 @pytest.mark.parametrize(
-    ("name", "expected"), [("unit", "python"), ("simulation", "python"), ("chart", "external"), ("new", "external")]
+    ("arguments", "expected"),
+    [
+        (["--suite=quick", "-n1"], {"unit/plain", "unit/slow", "simulation/plain"}),
+        (["--suite=rest"], {"simulation/slow", "new/plain", "new/slow"}),
+        (["--suite=quick", "tests/simulation"], {"simulation/plain", "simulation/slow"}),
+    ],
 )
-def test_a_directory_belongs_to_one_suite(name: str, expected: str, tmp_path: Path) -> None:
-    for suite in ("python", "external", None):
-        config = SimpleNamespace(rootpath=tmp_path, getoption={"suite": suite}.get)
-        is_ignored = python_only.pytest_ignore_collect(tmp_path / "tests" / name, config)
-        assert (not is_ignored) == (suite in (expected, None))
+def test_suite_selection(arguments: list[str], expected: set[str], tmp_path: Path, pytestconfig: pytest.Config) -> None:
+    (tmp_path / "pytest.ini").write_text("[pytest]\ntestpaths = tests\nmarkers = slow\n")
+    for name in ("unit", "simulation", "new"):
+        (directory := tmp_path / "tests" / name).mkdir(parents=True)
+        source = "import pytest\ndef test_plain(): pass\n@pytest.mark.slow\ndef test_slow(): pass\n"
+        (directory / f"test_{name}.py").write_text(source)
+    command = [sys.executable, "-m", "pytest", "-p", "xdist", "-p", python_only.__name__, "-rp", *arguments]
+    env = {"PYTHONPATH": str(pytestconfig.rootpath), "PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1"}
+    output = subprocess.check_output(command, cwd=tmp_path, env=env, text=True)
+    assert set(map("/".join, re.findall(r"PASSED tests/(\w+)/.*::test_(\w+)", output))) == expected
 
 
 def test_starting_an_external_binary_fails() -> None:
