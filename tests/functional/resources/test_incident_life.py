@@ -190,4 +190,4 @@ class TestKubectl:
 
     def test_explains_every_kind(self, sandbox: Sandbox) -> None:
         answer = sandbox.kubectl("explain", "incident.status.consensus.certificate.quorum")
-        assert "Votes that were needed." in answer.stdout
+        assert "Number of approvals required." in answer.stdout

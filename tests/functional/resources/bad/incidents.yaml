@@ -27,10 +27,10 @@ bad:
     message: "spec.targetRef.kind: Required value"
   - what: a target in another namespace
     spec: {targetRef: {apiVersion: apps/v1, kind: Deployment, namespace: kube-system, name: coredns}}
-    message: the Incident's own namespace; an Incident about a cluster-level object or about another namespace belongs into
+    message: the Incident's own namespace; an Incident about a cluster-scoped object or about another namespace belongs in
   - what: a node, from an ordinary namespace
     spec: {targetRef: {apiVersion: v1, kind: Node, name: node-1}}
-    message: the Incident's own namespace; an Incident about a cluster-level object or about another namespace belongs into
+    message: the Incident's own namespace; an Incident about a cluster-scoped object or about another namespace belongs in
   - what: a negative number of alerts
     spec: {omittedAlerts: -1}
     message: spec.omittedAlerts in body should be greater than or equal to 0
