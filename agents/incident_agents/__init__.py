@@ -1,6 +1,6 @@
-"""The six agents: given evidence, each says what it finds and votes for a reason of its own.
+"""The six agents. Each reports findings from the evidence and votes on plans by its own criteria.
 
-One folder each; they do not import each other. ``assembly`` puts them together, for ``runtime`` and the simulated
+Each agent is a package, and they do not import each other. ``assembly`` builds them for ``runtime`` and the simulated
 cluster.
 """
 

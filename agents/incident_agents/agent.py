@@ -1,4 +1,4 @@
-"""What an agent is: what it is given about an Incident, and what it may say."""
+"""The agent protocol, with its input (``Case``) and output (``Ballot``)."""
 
 from __future__ import annotations
 
@@ -25,10 +25,9 @@ from incident_commander.api.statement import (
 
 @dataclass(frozen=True, slots=True)
 class Case:
-    """One Incident as it stands now, read fresh.
+    """A freshly read Incident and its verified statements.
 
-    ``statements`` are those of other agents, opened and verified, the latest of each role; ``own`` is what
-    this agent said of this Incident before, or None.
+    ``statements`` holds the latest statement of each role. ``own`` is this agent's previous statement, if any.
     """
 
     now: datetime
@@ -37,22 +36,22 @@ class Case:
     own: Statement | None = None
 
     def assessment(self) -> Assessment | None:
-        """What detection said."""
+        """Return the detection agent's statement, if any."""
         body = self._body(Role.DETECTION)
         return body if isinstance(body, Assessment) else None
 
     def diagnosis(self) -> Diagnosis | None:
-        """What diagnosis said."""
+        """Return the diagnosis agent's statement, if any."""
         body = self._body(Role.DIAGNOSIS)
         return body if isinstance(body, Diagnosis) else None
 
     def forecast(self) -> Forecast | None:
-        """What prediction said."""
+        """Return the prediction agent's statement, if any."""
         body = self._body(Role.PREDICTION)
         return body if isinstance(body, Forecast) else None
 
     def proposal(self) -> Proposal | None:
-        """What this agent proposed before."""
+        """Return this agent's previous proposal, if any."""
         return self.own.body if self.own is not None and isinstance(self.own.body, Proposal) else None
 
     def _body(self, role: Role) -> Body | None:
@@ -62,10 +61,10 @@ class Case:
 
 @dataclass(frozen=True, slots=True)
 class Ballot:
-    """A vote before it is signed. ``reason`` is one of the agent's own constants (CamelCase).
+    """An unsigned vote. ``reason`` is a CamelCase constant.
 
-    ``aside`` is said in the same write as the vote: communication's Account, and detection's Assessment where it says
-    no more than the alert did. ``early``: it will know more soon, so that it is cast only when the round nears its end.
+    ``aside`` is a statement published in the same write as the vote: an Account, or an Assessment that only confirms
+    the alert. ``early`` defers the vote until near the round's deadline, because more evidence is expected.
     """
 
     decision: Decision
@@ -77,25 +76,25 @@ class Ballot:
 
 
 class Agent(Protocol):
-    """A stateless voter. Both methods may raise ``ClusterError``: then nothing is said and it is tried again.
+    """A stateless voter. If a method raises ``ClusterError``, nothing is published and the call is retried.
 
-    What an agent could not find out is no error: it abstains, or says what is missing.
+    Missing evidence is not an error: the agent abstains or reports what is missing.
     """
 
     @property
     def role(self) -> Role:
-        """Its duty."""
+        """The agent's role."""
         ...
 
     @property
     def speaks_in(self) -> frozenset[Phase]:
-        """Phases in which it makes statements; it votes in any case."""
+        """The phases in which the agent publishes statements. Voting does not depend on them."""
         ...
 
     async def speak(self, case: Case) -> Body | None:
-        """Its statement for the present phase, or None when there is nothing (new) to say."""
+        """Return the statement for the current phase, or None if there is nothing new."""
         ...
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
-        """Its vote on ``plan``, whose digest was recomputed and found right."""
+        """Vote on ``plan``, whose digest the caller has verified."""
         ...

@@ -1,4 +1,4 @@
-"""Puts an agent together from the ports that it was given."""
+"""Construction of an agent from its ports."""
 
 from __future__ import annotations
 
@@ -36,27 +36,24 @@ def build_agent(
     disabled_actions: Collection[ActionName] = (),
     history: ChangeHistory | None = None,
 ) -> JudgingAgent:
-    """The agent of that role, which derives each plan itself before it agrees.
+    """Build the agent for a role, wrapped so that it re-derives every plan before approving it.
 
-    ``runbooks`` are the packaged ones; ``source`` may be shared in one process.
-
-    ``history``: what remembers changes.
-
-    ``metrics`` None: there is no Prometheus. ``disabled_actions``: what the installation does not enable.
+    ``runbooks`` are the packaged Runbooks. Agents in one process may share ``source``. ``metrics`` is None without
+    Prometheus, and ``history`` is None without a change journal.
     """
-    diagnoses = role is Role.DIAGNOSIS
-    whole = FULL if diagnoses else JUDGED
+    is_diagnosis = role is Role.DIAGNOSIS
+    full_scope = FULL if is_diagnosis else JUDGED
     if ActionName.REVERT_CHANGE not in disabled_actions:
-        whole = replace(whole, kinds=tuple(dict.fromkeys((*whole.kinds, CONFIG_MAP))))
+        full_scope = replace(full_scope, kinds=tuple(dict.fromkeys((*full_scope.kinds, CONFIG_MAP))))
     evidence = source or EvidenceSource(
         cluster,
         metrics,
         clock,
         operator_namespace=operator_namespace,
-        whole=whole,
+        whole=full_scope,
         parts=True,
         history=history,
-        changes=diagnoses,
+        changes=is_diagnosis,
     )
     rules = RulebookReader(cluster, operator_namespace, disabled_actions, history)
     agent: Agent

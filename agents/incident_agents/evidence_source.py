@@ -1,4 +1,4 @@
-"""Evidence for agents: gathered through their own identity, and shared where several live in one process."""
+"""Evidence gathered with an agent's own identity and shared among agents in one process."""
 
 from __future__ import annotations
 
@@ -21,34 +21,36 @@ from incident_commander.evidence.scope import FULL, Scope
 from incident_commander.ports import ChangeHistory, Clock, Cluster, Metrics
 from incident_commander.ports.cache import TTLCache
 
-_FRESH = timedelta(seconds=2)
-"""Long enough that agents which wake up together read once, too short to vote on an old picture."""
+_SNAPSHOT_TTL = timedelta(seconds=2)
+"""Long enough for agents triggered together to share one read, and short enough to avoid voting on stale data."""
 _MAX_SNAPSHOTS = 8
-_PATIENCE = timedelta(seconds=20)
-"""How long an API server that restarts or throttles is waited for. A judgement on what is left of a cluster in that
-moment would be a wrong one; well below the coordinator's wait for a diagnosis."""
-_SAME_OUTAGE = timedelta(seconds=60)
-"""A kind that was not answered for, and was not asked for again for so long, is waited for anew."""
+_OUTAGE_GRACE_PERIOD = timedelta(seconds=20)
+"""How long to retry a restarting or throttling API server, because partial evidence would mislead.
+
+This is well below the coordinator's diagnosis timeout.
+"""
+_MAX_OUTAGE_GAP = timedelta(seconds=60)
+"""Failed reads of a kind that are further apart than this start a new grace period."""
 
 
 @dataclass(slots=True)
-class _Kept:
+class _Snapshot:
     scope: Scope
     evidence: Evidence
     changes: bool
-    """Whether what is remembered of changes is in it."""
+    """Whether the evidence includes change history."""
     diagnosed: tuple[IncidentSpec, Diagnosis] | None = None
-    """What was made of it, for what was asked about."""
+    """The cached diagnosis and the Incident spec it was computed for."""
 
 
 class EvidenceSource:
-    """Gathers about an Incident's target. What could not be read is a gap.
+    """A short-lived cache of evidence about each Incident's target. Unreadable data is recorded as a gap.
 
-    Raises ``Unavailable`` for what the API server does not answer now, within the patience for it; what is not
-    answered for longer is a gap as well. ``metrics`` None: there is no Prometheus.
-    ``whole``: all that this identity may read. ``parts``: less is read where that is enough, which saves nothing where
-    several agents share the source. ``history``: what remembers changes, where somebody does; ``changes``: whether it
-    is always read for the whole.
+    A failed API read raises ``Unavailable`` during a grace period and becomes a gap after it.
+
+    ``metrics`` is None without Prometheus. ``whole`` is everything this identity may read. ``parts`` allows narrower
+    reads, which saves nothing if several agents share the source. ``changes`` makes every full read include
+    ``history``.
     """
 
     def __init__(
@@ -67,57 +69,60 @@ class EvidenceSource:
         self._metrics = metrics
         self._clock = clock
         self._operator_namespace = operator_namespace
-        self._whole = whole
-        self._parts = parts
+        self._full_scope = whole
+        self._allow_partial = parts
         self._history = history
         self._changes = changes
-        self._kept: TTLCache[str, _Kept] = TTLCache(clock.now, _MAX_SNAPSHOTS)
+        self._snapshots: TTLCache[str, _Snapshot] = TTLCache(clock.now, _MAX_SNAPSHOTS)
         self._locks: WeakValueDictionary[str, asyncio.Lock] = WeakValueDictionary()
-        self._unanswered: dict[str, tuple[datetime, datetime]] = {}
+        self._outages: dict[str, tuple[datetime, datetime]] = {}
 
     async def evidence(self, incident: Incident, scope: Scope | None = None) -> Evidence:
-        """What is known now, at most two seconds old. The whole also answers for a smaller scope."""
-        return (await self._look(incident, scope or self._whole, changes=scope is None and self._changes)).evidence
+        """Return evidence at most two seconds old. A cached wider snapshot also serves a narrower scope."""
+        return (
+            await self._get_snapshot(incident, scope or self._full_scope, changes=scope is None and self._changes)
+        ).evidence
 
     async def certain(self, incident: Incident, cause: Cause) -> tuple[Evidence, list[Hypothesis]] | None:
-        """Hypotheses of a cause that a whole diagnosis would have among its best, and the evidence that tells it.
+        """Confirm a cause from partial evidence, and return that evidence with the matching top hypotheses.
 
-        None where that takes a whole diagnosis. That somebody claims to be sure only says that it is worth a look.
+        Return None if a full diagnosis is needed. The confidence in the Incident's status is not trusted: it only
+        decides whether this shortcut is attempted.
         """
-        wanted = needed(cause, logs=self._whole.logs) if self._parts else ()
-        if not wanted or not any(h.cause is cause and h.confidence >= SURE for h in incident.status.hypotheses):
+        needed_kinds = needed(cause, logs=self._full_scope.logs) if self._allow_partial else ()
+        if not needed_kinds or not any(h.cause is cause and h.confidence >= SURE for h in incident.status.hypotheses):
             return None
-        kinds = tuple(kind for kind in self._whole.kinds if kind in wanted)
+        kinds = tuple(kind for kind in self._full_scope.kinds if kind in needed_kinds)
         evidence = await self.evidence(incident, Scope(kinds, logs=False, metrics=False))
-        found = certain(evidence, incident, self._clock.now(), cause)
-        return (evidence, found) if found else None
+        hypotheses = certain(evidence, incident, self._clock.now(), cause)
+        return (evidence, hypotheses) if hypotheses else None
 
     async def diagnosis(self, incident: Incident, *, changes: bool = False) -> tuple[Evidence, Diagnosis]:
-        """All the evidence, and what the engine makes of it: once for all who share this source.
+        """Return the full evidence and its diagnosis, computed once per snapshot.
 
-        ``changes``: also what is remembered of them, though that is not always read.
+        ``changes`` includes change history even if this source omits it by default.
         """
-        kept = await self._look(incident, self._whole, changes=changes or self._changes)
-        if kept.diagnosed is None or kept.diagnosed[0] != incident.spec:
-            kept.diagnosed = (incident.spec, diagnose(kept.evidence, incident, self._clock.now()))
-        return kept.evidence, kept.diagnosed[1]
+        snapshot = await self._get_snapshot(incident, self._full_scope, changes=changes or self._changes)
+        if snapshot.diagnosed is None or snapshot.diagnosed[0] != incident.spec:
+            snapshot.diagnosed = (incident.spec, diagnose(snapshot.evidence, incident, self._clock.now()))
+        return snapshot.evidence, snapshot.diagnosed[1]
 
-    async def _look(self, incident: Incident, scope: Scope, *, changes: bool = False) -> _Kept:
+    async def _get_snapshot(self, incident: Incident, scope: Scope, *, changes: bool = False) -> _Snapshot:
         uid = incident.metadata.uid
         lock = self._locks.setdefault(uid, asyncio.Lock())
         async with lock:
-            self._kept.evict_expired()  # before another snapshot is allocated
-            kept = self._kept.get(uid)
+            self._snapshots.evict_expired()  # before another snapshot is allocated
+            snapshot = self._snapshots.get(uid)
             if (
-                kept is None
-                or not (kept.scope is self._whole or kept.scope.covers(scope))
-                or (changes and not kept.changes)
+                snapshot is None
+                or not (snapshot.scope is self._full_scope or snapshot.scope.covers(scope))
+                or (changes and not snapshot.changes)
             ):
-                found = await self._gather(incident, scope, self._history if changes else None)
-                self._insist(found)
-                kept = _Kept(scope, found, changes)
-                self._kept.put(uid, kept, found.captured_at + _FRESH)
-        return kept
+                evidence = await self._gather(incident, scope, self._history if changes else None)
+                self._raise_if_retryable(evidence)
+                snapshot = _Snapshot(scope, evidence, changes)
+                self._snapshots.put(uid, snapshot, evidence.captured_at + _SNAPSHOT_TTL)
+        return snapshot
 
     async def _gather(self, incident: Incident, scope: Scope, history: ChangeHistory | None) -> Evidence:
         target = incident.spec.target_ref
@@ -134,15 +139,15 @@ class EvidenceSource:
             history=history,
         )
 
-    def _insist(self, found: Evidence) -> None:
-        """Raises ``Unavailable`` when it is worth reading again."""
+    def _raise_if_retryable(self, evidence: Evidence) -> None:
+        """Raise ``Unavailable`` if any failed read is still within its grace period."""
         now = self._clock.now()
-        answered = {*found.objects, *(["metrics"] if found.metrics else [])}
-        for resource in answered - set(found.unanswered):
-            self._unanswered.pop(resource, None)
-        for resource in found.unanswered:
-            first, last = self._unanswered.get(resource, (now, now))
-            self._unanswered[resource] = (now if now - last > _SAME_OUTAGE else first, now)
-        recent = [r for r in found.unanswered if now - self._unanswered[r][0] < _PATIENCE]
+        available = {*evidence.objects, *(["metrics"] if evidence.metrics else [])}
+        for resource in available - set(evidence.unanswered):
+            self._outages.pop(resource, None)
+        for resource in evidence.unanswered:
+            first, last = self._outages.get(resource, (now, now))
+            self._outages[resource] = (now if now - last > _MAX_OUTAGE_GAP else first, now)
+        recent = [r for r in evidence.unanswered if now - self._outages[r][0] < _OUTAGE_GRACE_PERIOD]
         if recent:
-            raise Unavailable(f"there is no answer about {', '.join(recent)}; asking again before judging")
+            raise Unavailable(f"could not read {', '.join(recent)}; retrying before evaluating the evidence")

@@ -1,8 +1,8 @@
-"""What the executor would refuse, asked beforehand: the same guards, from an agent's own reads.
+"""Early evaluation of the executor's guards from an agent's own reads.
 
-Resolution asks so as not to propose it, communication because it judges what may be done now, verification because
-a trial run that leaves out the guards would tell nothing about the real one. Each reads for itself: a plan that is
-certain to be refused is then turned down by three of six, and cannot be certified.
+Resolution uses it to avoid proposing a blocked plan, communication to check policy, and verification to make its dry
+run realistic. Each reads independently, so three of six agents reject a plan that the executor would refuse, and it
+cannot be certified.
 """
 
 from __future__ import annotations
@@ -40,13 +40,13 @@ from incident_commander.planning.policy import mode_of, select_policy
 from incident_commander.ports import ChangeHistory, Cluster, Object
 
 PATIENCE = timedelta(minutes=5)
-"""How long the executor can wait for a guard while the votes still count. What passes sooner is no reason for a no."""
+"""How long the executor can wait for a guard before votes expire. Shorter delays do not cause a rejection."""
 
 HISTORY_FRESH = timedelta(seconds=5)
-"""How long the attempts of all Incidents, once listed, are good enough for an opinion."""
+"""How long the listed attempts of all Incidents are cached."""
 
-_VOTES_AT_ONCE = 8
-"""Whose readings are kept; an agent has as many workers."""
+_MAX_CONCURRENT_VOTES = 8
+"""The number of votes whose reads are cached, equal to an agent's worker count."""
 
 T = TypeVar("T")
 
@@ -55,9 +55,9 @@ _log = structlog.get_logger("incident_agents.refusals")
 
 @dataclass(frozen=True, slots=True)
 class Rulebook:
-    """Everything that guards look at. ``situations`` by ``str(TargetRef)``; a target not among them does not exist.
+    """All guard inputs. ``situations`` is keyed by ``str(TargetRef)`` and omits targets that do not exist.
 
-    ``broken``: why the history of attempts cannot be understood.
+    ``broken`` is the denial to report if the attempt history cannot be parsed.
     """
 
     now: datetime
@@ -73,20 +73,19 @@ class Rulebook:
 
     @property
     def policy(self) -> RemediationPolicy | None:
-        """The policy that rules the Incident's target; None is Observe."""
+        """The policy for the Incident's target. None means Observe mode."""
         ref = self.incident.spec.target_ref
         return self._policy_for(ref) if ref is not None else None
 
     @property
     def mode(self) -> Mode:
-        """What that policy allows."""
+        """The mode of the target's policy."""
         return mode_of(self.policy)
 
     def objections(self, plan: Plan) -> list[GuardVerdict]:
-        """What stands against carrying out the plan now, in the order of the guards.
+        """Return the plan's current guard denials, in guard order.
 
-        In mode Observe, where the plan is a recommendation, and for what is proposed to people only, that is an action
-        that the installation does not enable, and nothing else.
+        In Observe mode and for proposal-only plans, the only possible denial is a disabled action.
         """
         for step in plan.steps:
             if problem := switched_off(step, self.disabled_actions):
@@ -95,14 +94,14 @@ class Rulebook:
             return []
         if self.broken is not None:
             return [self.broken]
-        found: dict[tuple[str, str], GuardVerdict] = {}
+        denials: dict[tuple[str, str], GuardVerdict] = {}
         for step in plan.steps:
             if step.verb is Verb.NONE:
                 continue
             situation = self.situations.get(str(step.target))
             if situation is None:
                 return [deny(Reason.TARGET_DELETED, f"step {step.name}: {step.target} does not exist", guard="scope")]
-            given = GuardInput(
+            guard_input = GuardInput(
                 now=self.now,
                 incident=self.incident,
                 plan=plan,
@@ -118,26 +117,26 @@ class Rulebook:
                 operator_namespace=self.operator_namespace,
                 disabled_actions=self.disabled_actions,
             )
-            for verdict in evaluate(given, BEFORE_APPROVAL):
+            for verdict in evaluate(guard_input, BEFORE_APPROVAL):
                 if not verdict.allowed:
                     objection = replace(verdict, message=f"step {step.name}: {verdict.message}")
-                    found.setdefault((verdict.guard, verdict.reason), objection)
-        return list(found.values())
+                    denials.setdefault((verdict.guard, verdict.reason), objection)
+        return list(denials.values())
 
     def refuse(self, plan: Plan) -> None:
-        """Raises ``Refusal`` for a plan that waiting would not help, with the guard's reason."""
-        lasting = next((o for o in self.objections(plan) if o.retry_at is None), None)
-        if lasting is not None:
-            raise Refusal(lasting.reason, lasting.message)
+        """Raise ``Refusal`` with the guard's reason if a denial will not clear with time."""
+        permanent = next((o for o in self.objections(plan) if o.retry_at is None), None)
+        if permanent is not None:
+            raise Refusal(permanent.reason, permanent.message)
 
     def certain(self, plan: Plan) -> GuardVerdict | None:
-        """Why the executor is certain to refuse the plan while the votes count, or None."""
+        """Return a denial that will outlast the votes, or None."""
         return next((o for o in self.objections(plan) if o.retry_at is None or o.retry_at > self.now + PATIENCE), None)
 
     def passing(self, plan: Plan) -> GuardVerdict | None:
-        """What holds the plan up for now, the longest of it first, or None."""
-        found = [(o.retry_at, o) for o in self.objections(plan) if o.retry_at is not None]
-        return max(found, key=lambda pair: pair[0])[1] if found else None
+        """Return the temporary denial that lasts longest, or None."""
+        temporary = [(o.retry_at, o) for o in self.objections(plan) if o.retry_at is not None]
+        return max(temporary, key=lambda pair: pair[0])[1] if temporary else None
 
     def _policy_for(self, ref: TargetRef, target: Object | None = None) -> RemediationPolicy | None:
         if target is None:
@@ -153,10 +152,10 @@ class Rulebook:
 
 
 class RulebookReader:
-    """Reads all that guards need to know, with the agent's own identity.
+    """A reader of guard inputs that uses the agent's own identity.
 
-    Attempts of other Incidents may be some seconds old: every vote of every agent would list all Incidents else, and
-    the executor reads them again right before it writes. Those of the Incident itself are what is given.
+    Other Incidents' attempts are cached for a few seconds so that each vote need not list all Incidents. The executor
+    reads them again before writing. The given Incident's attempts are never cached.
     """
 
     def __init__(
@@ -171,41 +170,48 @@ class RulebookReader:
         self._disabled = frozenset(disabled_actions)
         self._changes = changes
         self._history: list[PastAttempt] = []
-        self._until: datetime | None = None
+        self._history_expires_at: datetime | None = None
         self._lock = asyncio.Lock()
-        self._asked: OrderedDict[int, dict[str, asyncio.Future[Any]]] = OrderedDict()
+        self._reads: OrderedDict[int, dict[str, asyncio.Future[Any]]] = OrderedDict()
 
-    def _once(self, incident: Incident, what: str, reading: Callable[[], Coroutine[Any, Any, T]]) -> Awaitable[T]:
-        """What is asked several times for one vote, by the agent and by its judge, is read once."""
-        if id(incident) not in self._asked:
+    def _read_once(self, incident: Incident, key: str, read: Callable[[], Coroutine[Any, Any, T]]) -> Awaitable[T]:
+        """Share one read between the agent and its judge for the duration of a vote."""
+        if id(incident) not in self._reads:
             # Each reconcile parses its own Incident, so the reads are released when that reconcile ends.
-            weakref.finalize(incident, self._asked.pop, id(incident), None)
-        asked = self._asked.setdefault(id(incident), {})
-        self._asked.move_to_end(id(incident))
-        while len(self._asked) > _VOTES_AT_ONCE:
-            self._asked.popitem(last=False)
-        if what not in asked:
-            asked[what] = asyncio.ensure_future(reading())
-        return asked[what]
+            weakref.finalize(incident, self._reads.pop, id(incident), None)
+        reads = self._reads.setdefault(id(incident), {})
+        self._reads.move_to_end(id(incident))
+        while len(self._reads) > _MAX_CONCURRENT_VOTES:
+            self._reads.popitem(last=False)
+        if key not in reads:
+            reads[key] = asyncio.ensure_future(read())
+        return reads[key]
 
     async def read(self, incident: Incident, targets: Iterable[TargetRef], now: datetime) -> Rulebook:
-        """What there is to know about these targets. Raises ``ClusterError``."""
+        """Read the guard inputs for the targets. May raise ``ClusterError``."""
         cluster, target = self._cluster, incident.spec.target_ref
         refs = {str(ref): ref for ref in (*targets, *([target] if target is not None else ()))}
         with_config = ActionName.REVERT_CHANGE not in self._disabled  # permission to read ConfigMaps comes with it
         if not with_config:
             refs = {name: ref for name, ref in refs.items() if ref.kind != CONFIG_MAP.kind}
-        places = {ref.namespace or "" for ref in refs.values()} - {""}
+        namespace_names = {ref.namespace or "" for ref in refs.values()} - {""}
         situations, namespaces = await asyncio.gather(
-            _each(
+            _gather_existing(
                 {
-                    n: self._once(incident, n, partial(_situation, cluster, ref, self._changes, with_config))
+                    n: self._read_once(
+                        incident, n, partial(_try_read_situation, cluster, ref, self._changes, with_config)
+                    )
                     for n, ref in refs.items()
                 }
             ),
-            _each({n: self._once(incident, f"Namespace/{n}", partial(_namespace, cluster, n)) for n in places}),
+            _gather_existing(
+                {
+                    n: self._read_once(incident, f"Namespace/{n}", partial(_try_read_namespace, cluster, n))
+                    for n in namespace_names
+                }
+            ),
         )
-        book = Rulebook(
+        rulebook = Rulebook(
             now,
             incident,
             situations,
@@ -213,18 +219,18 @@ class RulebookReader:
             operator_namespace=self._operator_namespace,
             disabled_actions=self._disabled,
         )
-        policies = await self._once(incident, "policies", partial(read_policies, cluster))
-        book = replace(book, policies=policies)
-        if book.mode is Mode.OBSERVE:
-            return book  # nothing is written, so neither history nor the breaker matters
+        policies = await self._read_once(incident, "policies", partial(read_policies, cluster))
+        rulebook = replace(rulebook, policies=policies)
+        if rulebook.mode is Mode.OBSERVE:
+            return rulebook  # nothing is written, so neither history nor the breaker matters
         try:
             history, breaker = await asyncio.gather(
-                self._attempts(incident, now),
-                self._once(incident, "breaker", partial(_breaker, cluster, self._operator_namespace)),
+                self._read_attempts(incident, now),
+                self._read_once(incident, "breaker", partial(_try_read_breaker, cluster, self._operator_namespace)),
             )
         except Refusal as refusal:
-            return replace(book, broken=deny(refusal.reason, str(refusal), guard="history"))
-        return replace(book, history=history, breaker=breaker)
+            return replace(rulebook, broken=deny(refusal.reason, str(refusal), guard="history"))
+        return replace(rulebook, history=history, breaker=breaker)
 
     async def candidates(
         self,
@@ -235,66 +241,66 @@ class RulebookReader:
         now: datetime,
         issued_at: datetime,
     ) -> tuple[Candidates, Rulebook]:
-        """What would be proposed at ``issued_at``, from the objects as they are, and what was read for it."""
-        # Where it is off nobody may read what it acts on, so there is nothing to plan from.
+        """Derive candidate plans as of ``issued_at`` from the live objects, and return them with the guard inputs."""
+        # While RevertChange is disabled, agents lack permission to read its targets and cannot plan it.
         unreadable = {ActionName.REVERT_CHANGE} & self._disabled
-        off = [runbook for runbook in runbooks if unreadable & {step.action for step in runbook.spec.steps}]
-        runbooks = [runbook for runbook in runbooks if runbook not in off]
+        disabled = [runbook for runbook in runbooks if unreadable & {step.action for step in runbook.spec.steps}]
+        runbooks = [runbook for runbook in runbooks if runbook not in disabled]
         refs = targets(incident, hypotheses, runbooks, tried)
-        book = await self.read(incident, refs, now)
-        if pods := moved(incident, hypotheses, runbooks, tried, book.situations):
-            book = await self.read(incident, [*refs, *pods], now)
-        found = candidates(
+        rulebook = await self.read(incident, refs, now)
+        if pods := moved(incident, hypotheses, runbooks, tried, rulebook.situations):
+            rulebook = await self.read(incident, [*refs, *pods], now)
+        derived = candidates(
             incident=incident,
             hypotheses=hypotheses,
             runbooks=runbooks,
-            situations=book.situations,
-            policy=book.policy,
+            situations=rulebook.situations,
+            policy=rulebook.policy,
             now=issued_at,
             tried=tried,
-            check=book.refuse,
+            check=rulebook.refuse,
         )
-        names = dict.fromkeys(runbook.metadata.name for _, runbook in matching(incident, hypotheses, off, tried))
-        said = [Declined(name, Reason.ACTION_DISABLED, how_to_enable(*unreadable)) for name in names]
-        return replace(found, declined=(*found.declined, *said)), book
+        names = dict.fromkeys(runbook.metadata.name for _, runbook in matching(incident, hypotheses, disabled, tried))
+        declined = [Declined(name, Reason.ACTION_DISABLED, how_to_enable(*unreadable)) for name in names]
+        return replace(derived, declined=(*derived.declined, *declined)), rulebook
 
-    async def _attempts(self, incident: Incident, now: datetime) -> list[PastAttempt]:
+    async def _read_attempts(self, incident: Incident, now: datetime) -> list[PastAttempt]:
         async with self._lock:
-            if self._until is None or now >= self._until:
+            if self._history_expires_at is None or now >= self._history_expires_at:
                 self._history = await read_history(self._cluster, self._operator_namespace)
-                self._until = now + HISTORY_FRESH
+                self._history_expires_at = now + HISTORY_FRESH
         others = [past for past in self._history if past.incident_uid != incident.metadata.uid]
         return [*others, *attempts_of(incident)]
 
 
-async def _each(wanted: Mapping[str, Awaitable[T | None]]) -> dict[str, T]:
-    """Those that exist."""
-    read = await asyncio.gather(*wanted.values())
-    return {name: found for name, found in zip(wanted, read, strict=True) if found is not None}
+async def _gather_existing(reads: Mapping[str, Awaitable[T | None]]) -> dict[str, T]:
+    """Await all reads and drop those that returned None."""
+    results = await asyncio.gather(*reads.values())
+    return {name: result for name, result in zip(reads, results, strict=True) if result is not None}
 
 
-async def _situation(
+async def _try_read_situation(
     cluster: Cluster, ref: TargetRef, changes: ChangeHistory | None, with_config: bool
 ) -> Situation | None:
-    """What an agent may not read is left alone, and keeps nobody from acting on another object."""
+    """Read a target, or return None if it is missing or forbidden, so that other targets can still be planned."""
     try:
         return await read_situation(cluster, ref, changes, with_config=with_config)
     except NotFound:
         return None
     except Forbidden as error:
-        _log.warning("An object cannot be read, so nothing is planned for it", error=str(error))
+        _log.warning("No permission to read an object; excluding it from planning", error=str(error))
         return None
 
 
-async def _namespace(cluster: Cluster, name: str) -> Object | None:
+async def _try_read_namespace(cluster: Cluster, name: str) -> Object | None:
     try:
         return {"kind": "Namespace", **await cluster.get(NAMESPACE, None, name)}
     except NotFound:
         return None
 
 
-async def _breaker(cluster: Cluster, operator_namespace: str) -> Breaker:
-    """The executor asks again in any case; an agent that may not read it has no opinion on it."""
+async def _try_read_breaker(cluster: Cluster, operator_namespace: str) -> Breaker:
+    """Read the circuit breaker. Assume it is closed if access is forbidden, since the executor checks it again."""
     try:
         breaker, _ = await read_breaker(cluster, operator_namespace)
     except Forbidden as error:

@@ -1,6 +1,6 @@
-"""Runs one agent: reads an Incident, lets the agent decide, signs, and writes its annotations.
+"""The reconciler for one agent: reads an Incident, calls the agent, and writes its signed annotations.
 
-Stateless: everything it needs to carry on stands in the Incident. Safe to be killed and restarted anywhere.
+All durable state is in the Incident, so the process can be restarted at any point.
 """
 
 from __future__ import annotations
@@ -37,8 +37,8 @@ VOTE_VALIDITY = timedelta(minutes=10)
 LOOK_AGAIN_SECONDS = 10.0
 NO_KEY_SECONDS = 30.0
 NOT_IN_CHARGE_SECONDS = 5.0
-_SOON = timedelta(seconds=4)
-"""After which a ballot that came early is made again."""
+_EARLY_BALLOT_DELAY = timedelta(seconds=4)
+"""The delay before a ballot marked ``early`` is evaluated again."""
 REMEMBERED_VOTES = 256
 
 _log = structlog.get_logger("incident_agents.runtime")
@@ -46,15 +46,15 @@ _log = structlog.get_logger("incident_agents.runtime")
 
 @dataclass(frozen=True, slots=True)
 class AgentIdentity:
-    """The name of an Agent resource and the private half of one of its keys."""
+    """The name of an Agent resource and one of its private keys."""
 
     name: str
     key: SigningKey
 
 
 @dataclass(frozen=True, slots=True)
-class _Signed:
-    """A vote that was signed, in the annotations that were to be written."""
+class _SignedVote:
+    """A signed vote and its annotations, cached so that a retry writes the same vote."""
 
     round: int
     plan_digest: str
@@ -62,10 +62,10 @@ class _Signed:
 
 
 class AgentRunner:
-    """``reconcile`` is called whenever something about an Incident may have changed, and never twice at once for one.
+    """The reconciler for one agent. ``reconcile`` must not run concurrently for the same Incident.
 
-    ``in_charge`` is False while another process speaks with the same name: two voices of one agent would vote
-    twice, which looks like equivocation.
+    ``in_charge`` returns False while another process holds this agent's identity. Two processes would vote twice, which
+    looks like equivocation.
     """
 
     def __init__(
@@ -85,15 +85,15 @@ class AgentRunner:
         self._clock = clock
         self._roster = roster or Roster(cluster, clock)
         self._telemetry = telemetry or Uncounted()
-        self._in_charge = in_charge
-        self._signed: OrderedDict[str, _Signed] = OrderedDict()
+        self._is_leader = in_charge
+        self._signed_votes: OrderedDict[str, _SignedVote] = OrderedDict()
 
     async def reconcile(self, namespace: str, name: str) -> float | None:
-        """Say what is to be said now. Answers the seconds after which to look again, or None.
+        """Publish any statement or vote that is due. Return the requeue delay in seconds, or None.
 
-        Raises ``ClusterError``; nothing was said then, or it will be found said.
+        May raise ``ClusterError``. Retrying is safe whether or not the write succeeded.
         """
-        if not self._in_charge():
+        if not self._is_leader():
             return NOT_IN_CHARGE_SECONDS
         incident = await self._read(namespace, name)
         if incident is None or incident.metadata.deletion_timestamp is not None:
@@ -102,45 +102,45 @@ class AgentRunner:
         if phase is not Phase.VOTING and phase not in self._agent.speaks_in:
             return None
         agents = await self._roster.agents()
-        if not self._has_voice(agents):
+        if not self._has_valid_identity(agents):
             return NO_KEY_SECONDS
         if phase is Phase.VOTING:
             return await self._vote(incident, agents)
-        return await self._speak(incident, agents)
+        return await self._publish_statement(incident, agents)
 
-    async def _speak(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
-        case = self._case(incident, agents)
+    async def _publish_statement(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
+        case = self._build_case(incident, agents)
         body = redact(await self._agent.speak(case))
         if body is not None and (case.own is None or body != case.own.body):
             try:
-                statement = self._statement(incident, body, STATEMENT_VALIDITY)
+                statement = self._sign_statement(incident, body, STATEMENT_VALIDITY)
             except InvalidStatement as error:
-                _log.error("Statement cannot be made", incident=incident.key, reason=error.reason, error=str(error))
+                _log.error("Cannot sign statement", incident=incident.key, reason=error.reason, error=str(error))
                 return LOOK_AGAIN_SECONDS
             if await self._write(incident, {statement_annotation(self._identity.name): statement}):
                 self._telemetry.statement_made(self._agent.role, body.type)
-                _log.info("Statement made", incident=incident.key, step=body.type, agent=self._identity.name)
+                _log.info("Statement published", incident=incident.key, step=body.type, agent=self._identity.name)
         return LOOK_AGAIN_SECONDS
 
     async def _vote(self, incident: Incident, agents: Sequence[AgentResource]) -> float | None:
-        plan = self._votable(incident, agents, self._clock.now())
+        plan = self._find_votable_plan(incident, agents, self._clock.now())
         if plan is None:
             return None
         uid, round_ = incident.metadata.uid, incident.status.consensus.round
-        signed = self._signed.get(uid)
+        signed = self._signed_votes.get(uid)
         if signed is not None and (signed.round, signed.plan_digest) == (round_, plan.digest):
-            # No answer came to it, and it may arrive yet: another one would look like a second face.
+            # The earlier write may still succeed. Resend it, because a different vote would look like equivocation.
             await self._write(incident, signed.annotations)
             return None
-        ballot = redact(await self._agent.vote(self._case(incident, agents), plan))
-        ends = incident.status.consensus.deadline
-        if ballot.early and ends is not None and ends - self._clock.now() > 3 * _SOON:
-            return _SOON.total_seconds()
-        # Deciding took time. What is written next is final: look once more, so that one round gets one vote.
+        ballot = redact(await self._agent.vote(self._build_case(incident, agents), plan))
+        deadline = incident.status.consensus.deadline
+        if ballot.early and deadline is not None and deadline - self._clock.now() > 3 * _EARLY_BALLOT_DELAY:
+            return _EARLY_BALLOT_DELAY.total_seconds()
+        # Deciding took time and a vote is final. Read the Incident again to avoid voting twice in a round.
         fresh = await self._read(incident.metadata.namespace or "", incident.metadata.name)
         if fresh is None or fresh.status.consensus.round != round_:
             return 0.0 if fresh is not None else None
-        if self._votable(fresh, agents, self._clock.now()) is None:
+        if self._find_votable_plan(fresh, agents, self._clock.now()) is None:
             return None
         vote = Vote(
             round=round_,
@@ -150,45 +150,51 @@ class AgentRunner:
             message=ballot.message[:1024],
             evidence=refutable(ballot.evidence),
         )
-        written = {vote_annotation(self._identity.name): self._statement(fresh, vote, await self._vote_validity(fresh))}
-        written |= self._aside(fresh, agents, ballot)
-        self._remember(uid, _Signed(round_, plan.digest, written))
-        if await self._write(fresh, written):
+        annotations = {
+            vote_annotation(self._identity.name): self._sign_statement(fresh, vote, await self._vote_validity(fresh))
+        }
+        annotations |= self._sign_attached_statement(fresh, agents, ballot)
+        self._cache_vote(uid, _SignedVote(round_, plan.digest, annotations))
+        if await self._write(fresh, annotations):
             self._telemetry.vote_cast(self._agent.role, ballot.decision, str(ballot.reason))
         return None
 
-    def _remember(self, uid: str, signed: _Signed) -> None:
-        self._signed[uid] = signed
-        self._signed.move_to_end(uid)
-        while len(self._signed) > REMEMBERED_VOTES:
-            self._signed.popitem(last=False)
+    def _cache_vote(self, uid: str, signed: _SignedVote) -> None:
+        self._signed_votes[uid] = signed
+        self._signed_votes.move_to_end(uid)
+        while len(self._signed_votes) > REMEMBERED_VOTES:
+            self._signed_votes.popitem(last=False)
 
-    def _votable(self, incident: Incident, agents: Sequence[AgentResource], now: datetime) -> Plan | None:
-        """The plan to vote on, or None where a vote would not count or would be a second one."""
+    def _find_votable_plan(self, incident: Incident, agents: Sequence[AgentResource], now: datetime) -> Plan | None:
+        """Return the plan to vote on, or None if a vote would be invalid or a duplicate."""
         consensus, plan = incident.status.consensus, incident.status.plan
-        me, uid = self._identity.name, incident.metadata.uid
+        agent_name, uid = self._identity.name, incident.metadata.uid
         if incident.status.phase is not Phase.VOTING or plan is None or not consensus.round:
             return None
         if consensus.deadline is not None and now >= consensus.deadline:
             return None
-        member = next((m for m in consensus.members if m.agent == me), None)
+        member = next((m for m in consensus.members if m.agent == agent_name), None)
         if member is None or self._identity.key.key_id not in member.key_ids:
-            _log.info("Not a member of the round", agent=me, round=consensus.round)
+            _log.info("Not a member of the round", agent=agent_name, round=consensus.round)
             return None
-        if self._voted(incident, agents):
+        if self._has_voted(incident, agents):
             return None
-        if plan.incident_uid != uid or plan.digest != consensus.plan_digest or _digest(plan) != consensus.plan_digest:
+        if (
+            plan.incident_uid != uid
+            or plan.digest != consensus.plan_digest
+            or _compute_digest(plan) != consensus.plan_digest
+        ):
             _log.warning(
                 "Plan does not match its digest or its Incident; no vote",
-                agent=me,
+                agent=agent_name,
                 round=consensus.round,
                 announced=consensus.plan_digest,
-                found=_digest(plan),
+                found=_compute_digest(plan),
             )
             return None
         return plan
 
-    def _voted(self, incident: Incident, agents: Sequence[AgentResource]) -> bool:
+    def _has_voted(self, incident: Incident, agents: Sequence[AgentResource]) -> bool:
         text = incident.metadata.annotations.get(vote_annotation(self._identity.name))
         if text is None:
             return False
@@ -203,18 +209,20 @@ class AgentRunner:
             and statement.body.round >= incident.status.consensus.round
         )
 
-    def _aside(self, incident: Incident, agents: Sequence[AgentResource], ballot: Ballot) -> dict[str, str]:
-        own = self._case(incident, agents).own
-        if ballot.aside is None or (own is not None and own.body == ballot.aside):
+    def _sign_attached_statement(
+        self, incident: Incident, agents: Sequence[AgentResource], ballot: Ballot
+    ) -> dict[str, str]:
+        previous = self._build_case(incident, agents).own
+        if ballot.aside is None or (previous is not None and previous.body == ballot.aside):
             return {}
-        statement = self._statement(incident, ballot.aside, STATEMENT_VALIDITY)
+        statement = self._sign_statement(incident, ballot.aside, STATEMENT_VALIDITY)
         return {statement_annotation(self._identity.name): statement}
 
     async def _vote_validity(self, incident: Incident) -> timedelta:
-        """A vote must outlive the wait for a person's approval, where one is needed."""
+        """Return a vote's lifetime, extended by the approval timeout if the plan needs approval."""
         if not needs_approval(incident.status.mode, incident.status.plan):
             return VOTE_VALIDITY
-        # A merged policy is named after all that it is made of.
+        # A merged policy's name joins the names of its source policies.
         names = incident.status.policy.split("+")
         waits = [0]
         for item in await self._cluster.list(REMEDIATION_POLICY):
@@ -226,9 +234,9 @@ class AgentRunner:
                 waits.append(policy.spec.approval.expires_after_seconds)
         return VOTE_VALIDITY + timedelta(seconds=max(waits))
 
-    def _case(self, incident: Incident, agents: Sequence[AgentResource]) -> Case:
+    def _build_case(self, incident: Incident, agents: Sequence[AgentResource]) -> Case:
         now = self._clock.now()
-        opened: list[Statement] = []
+        verified: list[Statement] = []
         for agent in agents:
             text = incident.metadata.annotations.get(statement_annotation(agent.metadata.name))
             if text is None or agent.status.quarantine is not None:
@@ -236,31 +244,34 @@ class AgentRunner:
             try:
                 statement = open_envelope(text, agents, now=now)
             except InvalidStatement as error:
-                _log.debug("Statement does not count", agent=agent.metadata.name, reason=error.reason)
+                _log.debug("Ignoring invalid statement", agent=agent.metadata.name, reason=error.reason)
                 continue
-            mine = statement.agent == agent.metadata.name and statement.incident_uid == incident.metadata.uid
-            if mine and not incident.outdates(statement.generation, statement.issued_at):
-                opened.append(statement)
-        own = next((s for s in opened if s.agent == self._identity.name), None)
-        latest = {Role(s.role): s for s in sorted(opened, key=lambda s: s.issued_at)}
-        return Case(now=now, incident=incident, statements=latest, own=own)
+            matches = statement.agent == agent.metadata.name and statement.incident_uid == incident.metadata.uid
+            if matches and not incident.outdates(statement.generation, statement.issued_at):
+                verified.append(statement)
+        previous = next((s for s in verified if s.agent == self._identity.name), None)
+        latest = {Role(s.role): s for s in sorted(verified, key=lambda s: s.issued_at)}
+        return Case(now=now, incident=incident, statements=latest, own=previous)
 
-    def _has_voice(self, agents: Sequence[AgentResource]) -> bool:
-        """Whether anything that is signed now would count. If not, saying it would only wake everybody up."""
+    def _has_valid_identity(self, agents: Sequence[AgentResource]) -> bool:
+        """Return True if this agent's signature would be accepted.
+
+        Invalid statements only cause needless reconciles.
+        """
         name, key_id, now = self._identity.name, self._identity.key.key_id, self._clock.now()
         resource = next((a for a in agents if a.metadata.name == name), None)
         if resource is None:
-            _log.warning("No Agent resource of that name; nothing is said", agent=name)
+            _log.warning("Agent resource not found; not publishing statements or votes", agent=name)
             return False
         if resource.spec.role != self._agent.role:
-            _log.warning("The Agent resource has another role", agent=name, role=resource.spec.role)
+            _log.warning("The Agent resource's role does not match this process", agent=name, role=resource.spec.role)
             return False
         if not any(key.key_id == key_id and key_counts(key, now) for key in resource.spec.public_keys):
             _log.warning("The Agent resource does not list this key as valid now", agent=name, key_id=key_id)
             return False
         return True
 
-    def _statement(self, incident: Incident, body: Body, validity: timedelta) -> str:
+    def _sign_statement(self, incident: Incident, body: Body, validity: timedelta) -> str:
         now = self._clock.now()
         statement = Statement(
             incident_uid=incident.metadata.uid,
@@ -281,15 +292,15 @@ class AgentRunner:
         except NotFound:
             return None
         except ValidationError as error:
-            _log.error("Incident is not readable", incident=f"{namespace}/{name}", error=str(error))
+            _log.error("Cannot parse Incident", incident=f"{namespace}/{name}", error=str(error))
             return None
 
     async def _write(self, incident: Incident, annotations: dict[str, str]) -> bool:
-        """One merge patch; False when the Incident is gone, or another process speaks with our name by now.
+        """Patch the annotations. Return False if the Incident is gone or another process holds this identity.
 
-        The UID keeps it from another Incident of the same name.
+        The UID in the patch prevents writing to a recreated Incident of the same name.
         """
-        if not self._in_charge():
+        if not self._is_leader():
             return False
         body = {"metadata": {"uid": incident.metadata.uid, "annotations": annotations}}
         try:
@@ -306,7 +317,7 @@ class AgentRunner:
         return True
 
 
-def _digest(plan: Plan) -> str:
+def _compute_digest(plan: Plan) -> str:
     try:
         return plan_digest(plan)
     except ValueError:

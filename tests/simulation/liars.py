@@ -63,7 +63,7 @@ class Court:
 
     async def _ballot(self, role: Role, plan: Plan) -> Ballot:
         runner = self.runners.setdefault(role, self.system.agent(role)())
-        case = runner._case(self.incident, await runner._roster.agents())
+        case = runner._build_case(self.incident, await runner._roster.agents())
         if role is Role.RESOLUTION and case.own is not None:
             # Whoever lied to it, it is what it proposed.
             proposed = Proposal(serial=self.incident.status.planning_serial, plans=[plan])

@@ -193,4 +193,4 @@ async def test_an_undo_that_cannot_reach_the_pods_says_so(paused: bool) -> None:
     await system.engine.run(seconds=20)
     edit(world, stage.kind, stage.namespace, stage.name, lambda spec: spec.update(paused=paused))
     (undone,) = [entry.message for entry in (await first_end(system)).status.timeline if entry.reason == "Undone"]
-    assert ("is paused by somebody, so no change would reach its pods" in undone) is paused
+    assert ("is paused, so no change would reach its pods" in undone) is paused

@@ -1,1 +1,1 @@
-"""Communication: what policy allows now, who must know, and the story for people."""
+"""The communication agent: checks policy, selects the audience and summarises the plan."""

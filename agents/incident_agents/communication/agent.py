@@ -1,4 +1,4 @@
-"""Communication as an agent: what it reads, and what it says together with its vote."""
+"""The communication agent's reads and its vote."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from incident_commander.ports import Object
 
 
 class CommunicationAgent:
-    """Speaks only with its vote: the story is about a plan."""
+    """The agent that checks a plan against policy and publishes a summary with its vote."""
 
     role = Role.COMMUNICATION
     speaks_in: frozenset[Phase] = frozenset()
@@ -25,18 +25,18 @@ class CommunicationAgent:
         self._rules = rules
 
     async def speak(self, case: Case) -> Body | None:
-        """Nothing before there is a plan."""
+        """Return None: this agent's statement is published with its vote."""
         return None
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
-        """May it be done now? With the account for people."""
-        book = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
-        found = book.certain(plan)
+        """Vote on whether policy allows the plan now, and attach a summary for users."""
+        rulebook = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
+        denial = rulebook.certain(plan)
         objects: dict[str, Object] = {}
         ref = case.incident.spec.target_ref
-        if ref is not None and str(ref) in book.situations:
-            objects["target"] = book.situations[str(ref)].target
-        if ref is not None and ref.namespace and ref.namespace in book.namespaces:
-            objects["namespace"] = book.namespaces[ref.namespace]
-        told = account(case, plan, book.policy, found, objects)
-        return replace(vote(book.policy, found, plan), aside=told)
+        if ref is not None and str(ref) in rulebook.situations:
+            objects["target"] = rulebook.situations[str(ref)].target
+        if ref is not None and ref.namespace and ref.namespace in rulebook.namespaces:
+            objects["namespace"] = rulebook.namespaces[ref.namespace]
+        summary = account(case, plan, rulebook.policy, denial, objects)
+        return replace(vote(rulebook.policy, denial, plan), aside=summary)

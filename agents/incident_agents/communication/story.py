@@ -1,6 +1,6 @@
-"""The account for people: the verdict, and what happens next. Pure; the same facts give the same words.
+"""The user-facing summary of a plan: its status and the next step. Pure and deterministic.
 
-Why stands in the Incident itself: its hypotheses, assessment and forecast.
+The reasoning is in the Incident's hypotheses, assessment and forecast.
 """
 
 from __future__ import annotations
@@ -22,10 +22,17 @@ from incident_commander.ports import Object
 def account(
     case: Case, plan: Plan, policy: RemediationPolicy | None, found: GuardVerdict | None, objects: Mapping[str, Object]
 ) -> Account:
-    """``objects``: the target (``target``) and its namespace (``namespace``), where they could be read."""
-    after = "Next: the agents vote against it, and people decide." if found is not None else _next(plan, policy)
+    """Build the summary of a plan. ``found`` is the guard denial that blocks it, if any.
+
+    ``objects`` has the keys ``target`` and ``namespace`` if those objects could be read.
+    """
+    next_step = (
+        "Next: the agents reject the plan and the Incident is escalated."
+        if found is not None
+        else _describe_next_step(plan, policy)
+    )
     return Account(
-        story=f"{_verdict(plan, policy, found)}\n{after}"[:8192],
+        story=f"{_describe_status(plan, policy, found)}\n{next_step}"[:8192],
         audience=audience(case.incident, objects),
         approval_required=needs_approval(mode_of(policy), plan),
         hold=found.message[:1024] if found is not None else "",
@@ -33,28 +40,28 @@ def account(
 
 
 def audience(incident: Incident, objects: Mapping[str, Object]) -> list[str]:
-    """Who must know: the owners named on the alert, the target and its namespace; on-call when it is critical."""
-    found = [alert.labels.get(key, "") for alert in incident.spec.alerts for key in TEAM_KEYS]
-    found += [team for obj in objects.values() for team in teams(obj)]
-    names = [name[:256] for name in dict.fromkeys(found) if name]
+    """Return the teams named on the alerts, the target and its namespace, plus on-call for a critical Incident."""
+    owners = [alert.labels.get(key, "") for alert in incident.spec.alerts for key in TEAM_KEYS]
+    owners += [team for obj in objects.values() for team in teams(obj)]
+    names = [name[:256] for name in dict.fromkeys(owners) if name]
     return (["on-call"] if incident.spec.severity is Severity.CRITICAL else []) + names[:7]
 
 
-def _verdict(plan: Plan, policy: RemediationPolicy | None, found: GuardVerdict | None) -> str:
-    what = "; ".join(step.summary or f"{step.action} {step.target}" for step in plan.steps)
+def _describe_status(plan: Plan, policy: RemediationPolicy | None, denial: GuardVerdict | None) -> str:
+    steps = "; ".join(step.summary or f"{step.action} {step.target}" for step in plan.steps)
     if mode_of(policy) is Mode.OBSERVE:
-        return f"Recommended: {what}"
-    if found is not None:
-        return f"Held back ({found.reason}): {what}\nIn the way: {found.message}"
-    return f"{'Waiting for approval' if needs_approval(mode_of(policy), plan) else 'About to be done'}: {what}"
+        return f"Recommended: {steps}"
+    if denial is not None:
+        return f"Blocked ({denial.reason}): {steps}\nReason: {denial.message}"
+    return f"{'Waiting for approval' if needs_approval(mode_of(policy), plan) else 'About to be applied'}: {steps}"
 
 
-def _next(plan: Plan, policy: RemediationPolicy | None) -> str:
+def _describe_next_step(plan: Plan, policy: RemediationPolicy | None) -> str:
     window = duration(plan.verification.window_seconds)
     if mode_of(policy) is Mode.OBSERVE:
-        return "Next: nothing is changed; a person may do it."
-    measured = f"measured for {window}; if it does not help it is taken back"
+        return "Next: no automatic change is made; apply the fix manually."
+    verification = f"verified for {window} and rolled back if it does not help"
     if needs_approval(mode_of(policy), plan) and policy is not None:
         limit = duration(policy.spec.approval.expires_after_seconds)
-        return f"Next: a person decides within {limit}, otherwise nothing is done; then it is {measured}."
-    return f"Next: done as soon as a quorum agrees, then {measured}."
+        return f"Next: the plan expires unless it is approved within {limit}. Once applied, it is {verification}."
+    return f"Next: the plan is applied as soon as a quorum agrees, then {verification}."

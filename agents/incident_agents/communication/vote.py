@@ -1,4 +1,4 @@
-"""May this be done now, by policy? Pure: the rules are the same guards that the executor asks again."""
+"""The vote on whether policy allows a plan now. Pure; the executor evaluates the same guards again."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from incident_commander.planning.policy import needs_approval
 
 
 def vote(policy: RemediationPolicy | None, found: GuardVerdict | None, plan: Plan | None = None) -> Ballot:
-    """In mode Observe nothing is done, so nothing can be against it: the plan is a recommendation."""
+    """Reject the plan if ``found`` is a guard denial. Always approve in Observe mode, which changes nothing."""
     if policy is None or policy.spec.mode is Mode.OBSERVE:
-        named = f"RemediationPolicy {policy.metadata.name} is in mode Observe" if policy else ""
-        why = named or "no RemediationPolicy matches"
-        return Ballot(Decision.APPROVE, VoteReason.RECOMMENDATION_ONLY, f"{why}: a recommendation to people")
+        observing = f"RemediationPolicy {policy.metadata.name} is in Observe mode" if policy else ""
+        detail = observing or "no RemediationPolicy matches"
+        return Ballot(Decision.APPROVE, VoteReason.RECOMMENDATION_ONLY, f"{detail}: the plan is a recommendation only")
     if found is not None:
-        return Ballot(Decision.REJECT, found.reason, f"not to be done now: {found.message}")
+        return Ballot(Decision.REJECT, found.reason, f"not allowed now: {found.message}")
     if needs_approval(policy.spec.mode, plan):
-        message = "allowed once a person approves this very plan"
+        message = "allowed once an approver accepts this plan"
         return Ballot(Decision.APPROVE, VoteReason.APPROVAL_WILL_BE_ASKED, message)
-    return Ballot(Decision.APPROVE, VoteReason.ALLOWED_NOW, f"RemediationPolicy {policy.metadata.name} allows it, now")
+    return Ballot(Decision.APPROVE, VoteReason.ALLOWED_NOW, f"RemediationPolicy {policy.metadata.name} allows the plan")

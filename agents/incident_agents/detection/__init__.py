@@ -1,1 +1,1 @@
-"""Detection: is the symptom real, and is it there now?"""
+"""The detection agent: checks that the symptom is real and still present."""

@@ -1,4 +1,4 @@
-"""Detection as an agent: what it reads, and when it speaks."""
+"""The detection agent's reads and the timing of its statements."""
 
 from __future__ import annotations
 
@@ -22,15 +22,15 @@ from incident_commander.evidence.scope import Scope, polling
 from incident_commander.evidence.scraping import lost_source
 from incident_commander.ports import Metrics
 
-_ALERTS = 5
-_CRASHED_WITHIN = timedelta(minutes=2)
-"""A container that crashes every minute is ready in between."""
+_MAX_ALERTS = 5
+_RECENT_CRASH_WINDOW = timedelta(minutes=2)
+"""A crash-looping container can be ready between crashes, so recent crashes also mean unhealthy."""
 _LONG_DIAGNOSIS = timedelta(seconds=10)
-_NOTHING = Scope((), logs=False, metrics=False)
+_EMPTY_SCOPE = Scope((), logs=False, metrics=False)
 
 
 class DetectionAgent:
-    """``metrics`` None: there is no Prometheus, and only health and Alertmanager's word are known."""
+    """The agent that confirms the symptom. Without ``metrics`` it uses only workload health and Alertmanager."""
 
     role = Role.DETECTION
     speaks_in = frozenset({Phase.DIAGNOSING, Phase.AWAITING_APPROVAL})
@@ -40,44 +40,44 @@ class DetectionAgent:
         self._metrics = metrics
 
     async def speak(self, case: Case) -> Assessment | None:
-        """Once, and again when the symptom goes, so that nobody approves a plan for what has passed.
+        """Publish an Assessment once, and again if the symptom clears, so that no obsolete plan is approved.
 
-        That the alert fires is known to all: it is said together with the vote, and costs no write of its own,
-        unless the diagnosis takes its time.
+        To save a write, an Assessment that only confirms the alert is published with the vote, unless diagnosis is
+        slow.
         """
-        before = case.own.body if case.own is not None else None
-        if not isinstance(before, Assessment):
-            found = await self._assess(case)
-            return found if found.state is not AlertState.FIRING or _takes_long(case) else None
-        if before.state is AlertState.GONE:
+        previous = case.own.body if case.own is not None else None
+        if not isinstance(previous, Assessment):
+            assessment = await self._assess(case)
+            return assessment if assessment.state is not AlertState.FIRING or _is_assessment_due(case) else None
+        if previous.state is AlertState.GONE:
             return None
-        found = await self._assess(case)
-        return found if found.state is AlertState.GONE else None
+        assessment = await self._assess(case)
+        return assessment if assessment.state is AlertState.GONE else None
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
-        """On what is seen now, not on what was said before; with the Assessment, if there was none yet."""
-        found = await self._assess(case)
-        ballot = vote(case.incident, found)
-        return ballot if case.own is not None else replace(ballot, aside=found)
+        """Vote on a fresh Assessment, and attach it if none has been published yet."""
+        assessment = await self._assess(case)
+        ballot = vote(case.incident, assessment)
+        return ballot if case.own is not None else replace(ballot, aside=assessment)
 
     async def _assess(self, case: Case) -> Assessment:
         incident = case.incident
-        evidence, views = await asyncio.gather(self._look(incident), self._views(incident, case.now))
+        evidence, views = await asyncio.gather(self._gather_evidence(incident), self._query_alerts(incident, case.now))
         target = incident.spec.target_ref
-        since = case.now - _CRASHED_WITHIN
+        since = case.now - _RECENT_CRASH_WINDOW
         health = workload_health(target, evidence.objects, since=since) if target is not None else None
         return assess(incident, views, health, evidence)
 
-    async def _look(self, incident: Incident) -> Evidence:
+    async def _gather_evidence(self, incident: Incident) -> Evidence:
         target = incident.spec.target_ref
-        return await self._source.evidence(incident, polling(target) if target is not None else _NOTHING)
+        return await self._source.evidence(incident, polling(target) if target is not None else _EMPTY_SCOPE)
 
-    async def _views(self, incident: Incident, now: datetime) -> list[AlertView]:
-        alerts = incident.spec.alerts[:_ALERTS]
-        return list(await asyncio.gather(*(self._view(incident, alert, now) for alert in alerts)))
+    async def _query_alerts(self, incident: Incident, now: datetime) -> list[AlertView]:
+        alerts = incident.spec.alerts[:_MAX_ALERTS]
+        return list(await asyncio.gather(*(self._query_alert(incident, alert, now) for alert in alerts)))
 
-    async def _view(self, incident: Incident, alert: Alert, now: datetime) -> AlertView:
-        """What Prometheus says; UNHEARD where it cannot be asked."""
+    async def _query_alert(self, incident: Incident, alert: Alert, now: datetime) -> AlertView:
+        """Query the alert's state in Prometheus. The presence is UNHEARD if Prometheus is unavailable."""
         if self._metrics is None:
             return AlertView(alert, Presence.UNHEARD)
         try:
@@ -89,7 +89,11 @@ class DetectionAgent:
             return AlertView(alert, Presence.UNHEARD, blind=str(error))
 
 
-def _takes_long(case: Case) -> bool:
-    """Whether people wait: for a diagnosis, or for each other."""
-    begun = case.incident.status.started_at
-    return case.incident.status.phase is not Phase.DIAGNOSING or begun is None or case.now - begun >= _LONG_DIAGNOSIS
+def _is_assessment_due(case: Case) -> bool:
+    """Return True if diagnosis is slow or the Incident has already left that phase."""
+    started_at = case.incident.status.started_at
+    return (
+        case.incident.status.phase is not Phase.DIAGNOSING
+        or started_at is None
+        or case.now - started_at >= _LONG_DIAGNOSIS
+    )

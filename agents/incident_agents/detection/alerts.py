@@ -1,4 +1,4 @@
-"""What Prometheus says of an alert over the last half hour. Pure."""
+"""Alert state derived from the last 30 minutes of Prometheus history. Pure."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from incident_commander.evidence.alert_history import STEP_SECONDS, Presence, pr
 from incident_commander.ports import Series
 
 FLAPPING_STARTS = 3
-"""As many times begun within the history is flapping, not one alert that was interrupted."""
+"""An alert that started firing this many times within the history is flapping."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -24,21 +24,21 @@ class AlertView:
     alert: Alert
     presence: Presence
     starts: int = 0
-    """How many times it began within the history."""
+    """How many times the alert started firing within the history."""
     blind: str = ""
-    """What it was made of and is measured no more: its end proves nothing then."""
+    """Why the alert's source metrics are missing. If set, a resolved alert does not indicate recovery."""
 
 
 def view_alert(alert: Alert, history: Sequence[Series], now: datetime) -> AlertView:
-    """What its series say. One that is active has begun, though it may be pending yet."""
-    seen = presence(history, now)
-    return AlertView(alert, seen, max(_starts(history), int(seen is Presence.ACTIVE)))
+    """Summarise an alert's series. An active alert has at least one start, even while pending."""
+    current = presence(history, now)
+    return AlertView(alert, current, max(_count_starts(history), int(current is Presence.ACTIVE)))
 
 
 def state_of(views: Sequence[AlertView]) -> AlertState:
-    """The state of all alerts together: any active one is firing; all must be gone to be gone.
+    """Return the combined state: firing if any alert is active, gone only if all have resolved.
 
-    An alert that Prometheus does not know counts as gone when Alertmanager has sent its end.
+    An alert unknown to Prometheus is gone once Alertmanager reports it resolved.
     """
     if not views:
         return AlertState.UNKNOWN
@@ -54,8 +54,8 @@ def state_of(views: Sequence[AlertView]) -> AlertState:
     return AlertState.GONE if all(gone) else AlertState.UNKNOWN
 
 
-def _starts(history: Sequence[Series]) -> int:
-    """Runs without a gap (a step and a half) in which any instance of the alert fired."""
+def _count_starts(history: Sequence[Series]) -> int:
+    """Count the periods in which any instance of the alert fired. A gap over 1.5 steps starts a new period."""
     firing = (series for series in history if series.labels.get("alertstate", "firing") == "firing")
     times = sorted({at for series in firing for at, _ in series.points})
     return bool(times) + sum(later - earlier > 1.5 * STEP_SECONDS for earlier, later in pairwise(times))

@@ -1,4 +1,4 @@
-"""From alerts and health to an Assessment and a vote. Pure."""
+"""The Assessment and vote derived from alerts and workload health. Pure."""
 
 from __future__ import annotations
 
@@ -19,35 +19,35 @@ from incident_commander.evidence.health import WorkloadHealth
 from incident_commander.ports import Object
 
 STORM_ALERTS = 20
-"""So many alerts in one Incident are a storm, whatever intake called it."""
+"""An Incident with this many alerts is a storm even if intake did not mark it as one."""
 
 
 def assess(
     incident: Incident, views: Sequence[AlertView], health: WorkloadHealth | None, evidence: Evidence
 ) -> Assessment:
-    """Whether the symptom is there, how bad it is, and which object it is about.
+    """Assess the symptom's presence, severity and target.
 
-    An unhealthy workload is a symptom also when its alert has fallen silent: a rule's ``for`` starts anew
-    with each replaced pod. A healthy one with a firing alert is one too: not every symptom is a crash.
+    An unhealthy workload is a symptom even if its alert has resolved, because a rule's ``for`` timer restarts with each
+    replaced pod. So is a firing alert on a healthy workload: not every symptom is a crash.
     """
     alerts = state_of(views)
-    state = _combined(alerts, health)
-    message = f"{_of_alerts(views)}; {_of_health(health)}"
+    state = _combine_states(alerts, health)
+    message = f"{_describe_alerts(views)}; {_describe_health(health)}"
     return Assessment(
         state=state,
-        severity=_severity(incident, health),
+        severity=_assess_severity(incident, health),
         storm=incident.spec.storm or len(incident.spec.alerts) + incident.spec.omitted_alerts >= STORM_ALERTS,
-        target=_pinned(incident, evidence),
+        target=_pin_target(incident, evidence),
         message=message[:1024],
-        evidence=_citations(views, health, evidence),
+        evidence=_build_citations(views, health, evidence),
     )
 
 
 def vote(incident: Incident, assessment: Assessment) -> Ballot:
-    """Is the symptom still there now?"""
+    """Approve if the symptom is still present, reject if it is gone, and otherwise abstain."""
     evidence = tuple(assessment.evidence)
     if incident.spec.predicted and assessment.state in (AlertState.GONE, AlertState.UNKNOWN):
-        message = f"this Incident is a prediction, there is no symptom yet to be seen: {assessment.message}"
+        message = f"this Incident is a prediction and has no symptom yet: {assessment.message}"
         return Ballot(Decision.ABSTAIN, VoteReason.SYMPTOM_PREDICTED, message, evidence)
     decision, reason = {
         AlertState.FIRING: (Decision.APPROVE, VoteReason.SYMPTOM_PRESENT),
@@ -55,17 +55,17 @@ def vote(incident: Incident, assessment: Assessment) -> Ballot:
         AlertState.GONE: (Decision.REJECT, VoteReason.SYMPTOM_GONE),
         AlertState.UNKNOWN: (Decision.ABSTAIN, VoteReason.SYMPTOM_UNKNOWN),
     }[assessment.state]
-    message = _judgement(assessment.message) if decision is Decision.APPROVE else assessment.message
+    message = _shorten_message(assessment.message) if decision is Decision.APPROVE else assessment.message
     return Ballot(decision, reason, message, evidence)
 
 
-def _judgement(message: str) -> str:
-    """With the first trouble, and without a kubelet's words for it, which the Assessment tells."""
+def _shorten_message(message: str) -> str:
+    """Cut the message before the kubelet's error details, which the Assessment already contains."""
     alerts, _, health = message.partition("; ")
     return f"{alerts}; {health.partition(' (')[0]}"
 
 
-def _combined(alerts: AlertState, health: WorkloadHealth | None) -> AlertState:
+def _combine_states(alerts: AlertState, health: WorkloadHealth | None) -> AlertState:
     healthy = health.healthy if health is not None else None
     if alerts in (AlertState.FIRING, AlertState.FLAPPING):
         return alerts
@@ -76,65 +76,68 @@ def _combined(alerts: AlertState, health: WorkloadHealth | None) -> AlertState:
     return AlertState.UNKNOWN
 
 
-def _severity(incident: Incident, health: WorkloadHealth | None) -> Severity:
-    """An outage is critical, whatever the rule's author wrote."""
-    out = health is not None and health.healthy is False and (health.desired or 0) > 0 and health.ready == 0
-    return Severity.CRITICAL if out else incident.spec.severity
+def _assess_severity(incident: Incident, health: WorkloadHealth | None) -> Severity:
+    """Return critical if no replica is ready, otherwise the Incident's severity."""
+    is_outage = health is not None and health.healthy is False and (health.desired or 0) > 0 and health.ready == 0
+    return Severity.CRITICAL if is_outage else incident.spec.severity
 
 
-def _pinned(incident: Incident, evidence: Evidence) -> TargetRef | None:
+def _pin_target(incident: Incident, evidence: Evidence) -> TargetRef | None:
     target = incident.spec.target_ref
-    found = _object(evidence)
-    if target is None or found is None or (target.uid and found["metadata"].get("uid") != target.uid):
+    obj = _find_target(evidence)
+    if target is None or obj is None or (target.uid and obj["metadata"].get("uid") != target.uid):
         return target
-    return target_of(found)
+    return target_of(obj)
 
 
-def _object(evidence: Evidence) -> Object | None:
+def _find_target(evidence: Evidence) -> Object | None:
     target = evidence.target
     kind = kinds.kind_of(target.api_version, target.kind) if target is not None else None
     return evidence.find(kind, target.namespace, target.name) if target is not None and kind is not None else None
 
 
-def _citations(views: Sequence[AlertView], health: WorkloadHealth | None, evidence: Evidence) -> list[Citation]:
+def _build_citations(views: Sequence[AlertView], health: WorkloadHealth | None, evidence: Evidence) -> list[Citation]:
     alerts = (
         Citation(
             kind=CitationKind.ALERT,
             ref=view.alert.name or view.alert.fingerprint,
             path="ALERTS",
-            value=f"{view.presence.value}, begun {view.starts} times within 30 minutes",
+            value=f"{view.presence.value}, started {view.starts} times within 30 minutes",
         )
         for view in views
     )
-    cited = list({(alert.ref, alert.value): alert for alert in alerts}.values())[:3]
-    found = _object(evidence)
-    if found is None or health is None or health.ready is None:
-        return cited
+    citations = list({(alert.ref, alert.value): alert for alert in alerts}.values())[:3]
+    target = _find_target(evidence)
+    if target is None or health is None or health.ready is None:
+        return citations
     field = "numberReady" if health.target.kind == "DaemonSet" else "readyReplicas"
-    known = fields.integer(found, "status", field) is not None
-    return [*cited, citing.of_object(found, f"status.{field}")] if known else cited
+    has_field = fields.integer(target, "status", field) is not None
+    return [*citations, citing.of_object(target, f"status.{field}")] if has_field else citations
 
 
-def _of_alerts(views: Sequence[AlertView]) -> str:
+def _describe_alerts(views: Sequence[AlertView]) -> str:
     if not views:
         return "no alert"
-    words = {
+    descriptions = {
         Presence.ACTIVE: "active",
         Presence.ABSENT: "no longer active",
         Presence.UNHEARD: "not known to Prometheus",
     }
-    shown: Counter[str] = Counter()
+    counts: Counter[str] = Counter()
     for view in views:
-        begun = f" (begun {view.starts} times within 30 minutes)" if view.starts > 1 else ""
-        ended = f", {view.alert.status.value} by Alertmanager" if view.presence is Presence.UNHEARD else ""
-        blind = f", which proves nothing: {view.blind}" if view.blind else ""
-        shown[f"{view.alert.name or view.alert.fingerprint} is {words[view.presence]}{begun}{ended}{blind}"] += 1
-    told = [f"{said} ({count} alerts)" if count > 1 else said for said, count in shown.items()]
-    return ", ".join(told[:3]) + (f" and {len(told) - 3} more" if len(told) > 3 else "")
+        starts = f" (started {view.starts} times within 30 minutes)" if view.starts > 1 else ""
+        reported_status = f", {view.alert.status.value} by Alertmanager" if view.presence is Presence.UNHEARD else ""
+        caveat = f", which is inconclusive: {view.blind}" if view.blind else ""
+        counts[
+            f"{view.alert.name or view.alert.fingerprint} is "
+            f"{descriptions[view.presence]}{starts}{reported_status}{caveat}"
+        ] += 1
+    parts = [f"{text} ({count} alerts)" if count > 1 else text for text, count in counts.items()]
+    return ", ".join(parts[:3]) + (f" and {len(parts) - 3} more" if len(parts) > 3 else "")
 
 
-def _of_health(health: WorkloadHealth | None) -> str:
+def _describe_health(health: WorkloadHealth | None) -> str:
     if health is None:
-        return "no object to look at"
-    word = {True: "healthy", False: "not healthy", None: "not to be judged"}[health.healthy]
-    return f"{health.target} is {word}: {health.message}"
+        return "no target object"
+    state = {True: "healthy", False: "not healthy", None: "of unknown health"}[health.healthy]
+    return f"{health.target} is {state}: {health.message}"

@@ -1,1 +1,1 @@
-"""Prediction: where the driving series goes, and whether acting is better than waiting."""
+"""The prediction agent: forecasts resource exhaustion and weighs acting against waiting."""

@@ -1,4 +1,4 @@
-"""From the driving series to a Forecast. Pure."""
+"""Forecasts derived from usage series. Pure."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ from incident_commander.api.statement import Citation, CitationKind, Diagnosis, 
 from incident_commander.evidence.evidence import Evidence
 
 HORIZON_SECONDS = 24 * 3600.0
-"""Further ahead a straight line says nothing."""
+"""Linear extrapolation is unreliable beyond this horizon."""
 NEAR = 0.5
-"""A series that uses less than this share of its limit, and does not grow, is not worth a statement."""
-_MEMORY = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
-_VOLUME = frozenset({Cause.VOLUME_FULL})
+"""A series that is not growing and is below this fraction of its limit gets no forecast."""
+_MEMORY_CAUSES = frozenset({Cause.MEMORY_LEAK, Cause.MEMORY_LIMIT_TOO_LOW})
+_VOLUME_CAUSES = frozenset({Cause.VOLUME_FULL})
 
 
 @dataclass(frozen=True, slots=True)
 class Outlook:
-    """A driving series, its trend (None: too few points), and when it reaches its limit, in seconds.
+    """A usage series, its trend (None with too few points) and the seconds until it reaches its limit.
 
-    ``soonest`` and ``latest`` are the ends of the 95 % interval; None is "not within a day".
+    ``soonest`` and ``latest`` bound the 95 % confidence interval. None means not within a day.
     """
 
     driving: Driving
@@ -36,98 +36,108 @@ class Outlook:
 
     @property
     def uncertain(self) -> bool:
-        """The slope may be of either sign, and at its worst the limit is reached within a day."""
+        """Whether the slope's sign is uncertain while the worst case reaches the limit within a day."""
         return self.trend is not None and not self.trend.sign_is_certain and self.soonest is not None
 
 
 def outlook(driving: Driving, limit: float | None = None) -> Outlook:
-    """Where the series goes, against its own limit or another one."""
-    found = trend(driving.points)
-    if found is None:
+    """Project when the series reaches ``limit``, which defaults to its current limit."""
+    fit = trend(driving.points)
+    if fit is None:
         return Outlook(driving, None)
-    left = (driving.limit if limit is None else limit) - found.level
-    return Outlook(driving, found, _reach(left, found.slope), _reach(left, found.high), _reach(left, found.low))
+    headroom = (driving.limit if limit is None else limit) - fit.level
+    return Outlook(
+        driving,
+        fit,
+        _seconds_until_full(headroom, fit.slope),
+        _seconds_until_full(headroom, fit.high),
+        _seconds_until_full(headroom, fit.low),
+    )
 
 
 def choose(evidence: Evidence, diagnosis: Diagnosis | None) -> Outlook | None:
-    """The outlook that matters: of the kind that the top hypothesis names, and the one that ends first.
+    """Return the most urgent outlook, preferring the resource named by the top hypothesis.
 
-    None: no series has a limit, or all are far from theirs and stay there.
+    Return None if no series is near a limit or approaching one.
     """
     causes = {h.cause for h in diagnosis.hypotheses[:1]} if diagnosis is not None else set()
     outlooks = [outlook(d) for d in driving_series(evidence)]
-    if causes & (_MEMORY | _VOLUME):
-        kind = "Pod/" if causes & _MEMORY else "PersistentVolumeClaim/"
+    if causes & (_MEMORY_CAUSES | _VOLUME_CAUSES):
+        kind = "Pod/" if causes & _MEMORY_CAUSES else "PersistentVolumeClaim/"
         outlooks = [o for o in outlooks if o.driving.ref.startswith(kind)] or outlooks
     else:
         outlooks = [o for o in outlooks if o.driving.pressed or o.driving.filled >= NEAR or o.expected is not None]
-    return min(outlooks, key=_urgency) if outlooks else None
+    return min(outlooks, key=_rank_urgency) if outlooks else None
 
 
 def forecast(evidence: Evidence, diagnosis: Diagnosis | None) -> Forecast | None:
-    """The statement, or None when no series says anything about this Incident."""
-    found = choose(evidence, diagnosis)
-    if found is None:
+    """Return the Forecast, or None if no series is relevant to the Incident."""
+    projection = choose(evidence, diagnosis)
+    if projection is None:
         return None
-    driving, line = found.driving, found.trend
-    cited = Citation(
+    usage, fit = projection.driving, projection.trend
+    citation = Citation(
         kind=CitationKind.METRIC,
-        ref=driving.query[:1024],
-        path=driving.ref[:1024],
-        value=f"{driving.current:.0f} bytes of {driving.limit:.0f}",
+        ref=usage.query[:1024],
+        path=usage.ref[:1024],
+        value=f"{usage.current:.0f} bytes of {usage.limit:.0f}",
     )
     base = Forecast(
         abstained=True,
-        series=driving.name[:1024],
-        current=readable(driving.current),
-        limit=readable(driving.limit),
-        evidence=[cited],
+        series=usage.name[:1024],
+        current=readable(usage.current),
+        limit=readable(usage.limit),
+        evidence=[citation],
     )
-    if line is None:
-        message = f"{len(driving.points)} points of {driving.name} belong together; a trend needs {MIN_POINTS}"
+    if fit is None:
+        message = f"{usage.name} has {len(usage.points)} samples; a trend needs {MIN_POINTS} consecutive samples"
         return base.model_copy(update={"message": message})
-    slopes = f"{_hourly(line.slope)} ({_hourly(line.low)} to {_hourly(line.high)} at 95 %)"
-    if found.uncertain:
-        message = f"{driving.name}: the trend {slopes} over {line.points} points may be of either sign"
-        return base.model_copy(update={"message": message, "slope_per_hour": _hourly(line.slope)})
+    slopes = (
+        f"{_format_hourly_rate(fit.slope)} ({_format_hourly_rate(fit.low)} to {_format_hourly_rate(fit.high)} at 95 %)"
+    )
+    if projection.uncertain:
+        message = f"{usage.name}: the trend {slopes} over {fit.points} points could be rising or falling"
+        return base.model_copy(update={"message": message, "slope_per_hour": _format_hourly_rate(fit.slope)})
     return base.model_copy(
         update={
             "abstained": False,
-            "slope_per_hour": _hourly(line.slope),
-            "exhaustion_seconds": _whole(found.expected),
-            "exhaustion_low_seconds": _whole(found.soonest),
-            "exhaustion_high_seconds": _whole(found.latest),
-            "message": f"{driving.name} is at {base.current} of {base.limit}, {slopes}: {_when(found)}",
+            "slope_per_hour": _format_hourly_rate(fit.slope),
+            "exhaustion_seconds": _truncate_seconds(projection.expected),
+            "exhaustion_low_seconds": _truncate_seconds(projection.soonest),
+            "exhaustion_high_seconds": _truncate_seconds(projection.latest),
+            "message": (
+                f"{usage.name} is at {base.current} of {base.limit}, {slopes}: {_describe_exhaustion(projection)}"
+            ),
         }
     )
 
 
-def _reach(left: float, slope: float) -> float | None:
-    if left <= 0:
+def _seconds_until_full(headroom: float, slope: float) -> float | None:
+    if headroom <= 0:
         return 0.0
-    if slope <= 0 or left / slope > HORIZON_SECONDS or not math.isfinite(left / slope):
+    if slope <= 0 or headroom / slope > HORIZON_SECONDS or not math.isfinite(headroom / slope):
         return None
-    return left / slope
+    return headroom / slope
 
 
-def _urgency(found: Outlook) -> tuple[float, bool, float]:
-    ends = found.expected if found.expected is not None else math.inf
-    return ends, not found.driving.pressed, -found.driving.filled
+def _rank_urgency(projection: Outlook) -> tuple[float, bool, float]:
+    seconds_left = projection.expected if projection.expected is not None else math.inf
+    return seconds_left, not projection.driving.pressed, -projection.driving.filled
 
 
-def _when(found: Outlook) -> str:
-    if found.expected is None:
+def _describe_exhaustion(projection: Outlook) -> str:
+    if projection.expected is None:
         return "the limit is not reached within a day"
-    if found.expected == 0:
+    if projection.expected == 0:
         return "the limit is reached"
-    soonest = duration(found.soonest) if found.soonest is not None else "?"
-    latest = duration(found.latest) if found.latest is not None else "more than a day"
-    return f"the limit is reached in {duration(found.expected)} ({soonest} to {latest})"
+    soonest = duration(projection.soonest) if projection.soonest is not None else "?"
+    latest = duration(projection.latest) if projection.latest is not None else "more than a day"
+    return f"the limit is reached in {duration(projection.expected)} ({soonest} to {latest})"
 
 
-def _hourly(slope: float) -> str:
+def _format_hourly_rate(slope: float) -> str:
     return f"{readable(slope * 3600)}/h"
 
 
-def _whole(seconds: float | None) -> int | None:
+def _truncate_seconds(seconds: float | None) -> int | None:
     return None if seconds is None else int(seconds)

@@ -1,10 +1,9 @@
-"""A robust trend with an honest interval. Pure, and without numpy: the process stays small.
+"""Robust trend estimation with a confidence interval. Pure; avoids numpy to save memory.
 
-The slope is Theil's and Sen's: the median of the slopes of all pairs of points (Sen, JASA 63, 1968), which
-a third of wild points cannot move. Its interval comes from the variance of Kendall's S, pooled over segments
-as in the seasonal Kendall test (Hirsch and Slack, 1984), since a restarted container starts a new series.
-Neighbouring samples are not independent: the variance is widened by their correlation, as an AR(1) process
-has only ``n (1-r)/(1+r)`` independent ones (Bayley and Hammersley, 1946).
+The slope is the Theil-Sen estimator, the median of all pairwise slopes (Sen, JASA 63, 1968), which tolerates almost a
+third of outliers. The interval comes from the variance of Kendall's S. A restarted container starts a new segment, so
+the variance is pooled as in the seasonal Kendall test (Hirsch and Slack, 1984). It is inflated for autocorrelation: an
+AR(1) process has only ``n (1-r)/(1+r)`` effective samples (Bayley and Hammersley, 1946).
 """
 
 from __future__ import annotations
@@ -16,11 +15,11 @@ from itertools import combinations, pairwise
 from statistics import median
 
 MIN_POINTS = 8
-"""With fewer, no interval at 95 % is worth its name."""
+"""The fewest points that give a meaningful 95 % interval."""
 MAX_POINTS = 120
-"""More are thinned evenly: pairs grow with the square."""
-_DROP = 0.3
-"""A fall by this share of the highest value within one step is a restart, not noise."""
+"""Longer series are downsampled, because the number of pairs is quadratic."""
+_RESTART_DROP_RATIO = 0.3
+"""A drop by this fraction of the maximum within one step is treated as a restart."""
 _Z95 = 1.959964
 
 Point = tuple[float, float]
@@ -43,7 +42,7 @@ class Trend:
 
 
 def trend(points: Sequence[Point]) -> Trend | None:
-    """The trend of one series in time order, or None when fewer than eight finite points belong together."""
+    """Fit a trend to time-ordered points. Return None if fewer than ``MIN_POINTS`` are usable."""
     finite = [(at, value) for at, value in points if math.isfinite(value)]
     segments = [segment for segment in split(thin(finite)) if len(segment) >= 3]
     count = sum(len(segment) for segment in segments)
@@ -58,10 +57,10 @@ def trend(points: Sequence[Point]) -> Trend | None:
     if not slopes:
         return None
     slope = median(slopes)
-    variance = sum(_variance(segment) for segment in segments) * _inflation(segments, slope)
-    reach = _Z95 * math.sqrt(variance)
-    low = slopes[_clamp((len(slopes) - reach) / 2, len(slopes))]
-    high = slopes[_clamp((len(slopes) + reach) / 2, len(slopes))]
+    variance = sum(_compute_variance(segment) for segment in segments) * _compute_inflation(segments, slope)
+    margin = _Z95 * math.sqrt(variance)
+    low = slopes[_clamp((len(slopes) - margin) / 2, len(slopes))]
+    high = slopes[_clamp((len(slopes) + margin) / 2, len(slopes))]
     last = segments[-1]
     end = last[-1][0]
     level = median(value + slope * (end - at) for at, value in last[-MIN_POINTS:])
@@ -69,26 +68,26 @@ def trend(points: Sequence[Point]) -> Trend | None:
 
 
 def split(points: Sequence[Point]) -> list[list[Point]]:
-    """Cut where the value falls at once by a large share of the highest: the container was restarted."""
+    """Split a series at each sharp drop, which indicates a container restart."""
     if not points:
         return []
     highest = max(abs(value) for _, value in points)
     segments = [[points[0]]]
     for earlier, later in pairwise(points):
-        if earlier[1] - later[1] > _DROP * highest:
+        if earlier[1] - later[1] > _RESTART_DROP_RATIO * highest:
             segments.append([])
         segments[-1].append(later)
     return segments
 
 
 def thin(points: Sequence[Point]) -> Sequence[Point]:
-    """At most ``MAX_POINTS``, evenly, the last one among them."""
+    """Downsample evenly to at most ``MAX_POINTS``, keeping the last point."""
     step = math.ceil(len(points) / MAX_POINTS) if points else 1
     return points[(len(points) - 1) % step :: step] if step > 1 else points
 
 
-def _variance(segment: Sequence[Point]) -> float:
-    """Of Kendall's S, with the correction for equal values."""
+def _compute_variance(segment: Sequence[Point]) -> float:
+    """Return the variance of Kendall's S, corrected for ties."""
     n = len(segment)
     counts: dict[float, int] = {}
     for _, value in segment:
@@ -97,11 +96,11 @@ def _variance(segment: Sequence[Point]) -> float:
     return (n * (n - 1) * (2 * n + 5) - ties) / 18
 
 
-def _inflation(segments: Sequence[Sequence[Point]], slope: float) -> float:
-    """How many times fewer independent points there are, from the residuals' correlation at lag one.
+def _compute_inflation(segments: Sequence[Sequence[Point]], slope: float) -> float:
+    """Return the variance inflation factor from the residuals' lag-1 autocorrelation.
 
-    That correlation comes out too low where a line was taken off, by about ``(2+4r)/n`` (Kendall 1954); it is
-    corrected, which makes short series as uncertain as they are.
+    Detrending biases the correlation down by about ``(2+4r)/n`` (Kendall 1954). Correcting this avoids overconfidence
+    on short series.
     """
     squares = products = 0.0
     count = sum(len(segment) for segment in segments)

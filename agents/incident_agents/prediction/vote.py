@@ -1,4 +1,4 @@
-"""Is it worse to act or to wait, and will the cluster have room? Pure."""
+"""The vote on whether acting is better than waiting and the cluster has capacity. Pure."""
 
 from __future__ import annotations
 
@@ -20,60 +20,66 @@ from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.health import WorkloadHealth
 
 LEAST_GAIN_SECONDS = 900.0
-"""A larger limit that lasts less long than this is not worth an interruption."""
+"""A higher limit must last at least this long to justify a disruption."""
 
 
 @dataclass(frozen=True, slots=True)
 class RoomView:
-    """What a plan needs beyond what runs, and whether that fits; ``fits`` None: nodes could not be read."""
+    """The extra capacity that a plan needs. ``fits`` is None if the nodes could not be read."""
 
     wanted: Demand
     fits: bool | None
     nodes_after: int | None = None
-    """For CordonNode: schedulable nodes that stay."""
+    """For CordonNode, the number of schedulable nodes that remain."""
 
 
 def vote(
     plan: Plan, evidence: Evidence, health: WorkloadHealth | None, diagnosis: Diagnosis | None, room: RoomView
 ) -> Ballot:
-    """The first objection counts; without one, the harm of waiting is what speaks for acting."""
+    """Return the first capacity or limit objection. Without one, weigh acting against waiting."""
     if room.nodes_after == 0:
         return Ballot(Decision.REJECT, VoteReason.NO_ROOM, "no schedulable node would be left")
     if room.wanted.pods and room.fits is False:
-        return Ballot(Decision.REJECT, VoteReason.NO_ROOM, f"no node has room for {_size(room.wanted)} more")
-    if (objection := _of_limits(plan, evidence)) is not None:
+        return Ballot(
+            Decision.REJECT, VoteReason.NO_ROOM, f"no node has capacity for another {_describe_demand(room.wanted)}"
+        )
+    if (objection := _check_memory_limits(plan, evidence)) is not None:
         return objection
     if room.wanted.pods and room.fits is None:
-        message = f"whether a node has room for {_size(room.wanted)} more is not known"
+        message = f"cannot determine whether a node has capacity for another {_describe_demand(room.wanted)}"
         return Ballot(Decision.ABSTAIN, VoteReason.ROOM_UNKNOWN, message)
-    return _waiting(plan, choose(evidence, diagnosis), health)
+    return _weigh_waiting(plan, choose(evidence, diagnosis), health)
 
 
-def _waiting(plan: Plan, found: Outlook | None, health: WorkloadHealth | None) -> Ballot:
+def _weigh_waiting(plan: Plan, projection: Outlook | None, health: WorkloadHealth | None) -> Ballot:
     harm = []
     if health is not None and health.healthy is False:
         harm.append(f"{health.target} is not healthy")
-    if found is not None and found.expected is not None and found.trend is not None:
-        when = "has reached" if found.expected == 0 else f"reaches in {duration(found.expected)}"
-        harm.append(f"{found.driving.name} {when} its limit of {readable(found.driving.limit)}")
+    if projection is not None and projection.expected is not None and projection.trend is not None:
+        when = "has reached" if projection.expected == 0 else f"is {duration(projection.expected)} from"
+        harm.append(f"{projection.driving.name} {when} its limit of {readable(projection.driving.limit)}")
     if harm:
         return Ballot(Decision.APPROVE, VoteReason.WAITING_IS_WORSE, "; ".join(harm))
-    if health is not None and health.healthy and (_calm(found) or plan.risk is Risk.HIGH):
-        better = "its driving series falls" if _calm(found) else "the plan is of high risk"
-        message = f"{health.target} is healthy and {better}: acting would interrupt what works"
+    if health is not None and health.healthy and (_is_usage_falling(projection) or plan.risk is Risk.HIGH):
+        detail = "its resource usage is falling" if _is_usage_falling(projection) else "the plan is high risk"
+        message = f"{health.target} is healthy and {detail}: acting would disrupt it needlessly"
         return Ballot(Decision.REJECT, VoteReason.WAITING_IS_BETTER, message)
-    low = plan.risk is Risk.LOW
-    said = "no harm of waiting is seen, and none of acting" if low else "nothing to compare acting and waiting by"
-    return Ballot(Decision.ABSTAIN, VoteReason.NOTHING_TO_COMPARE, f"{said}: {_known(health)}")
+    low_risk = plan.risk is Risk.LOW
+    summary = (
+        "neither waiting nor acting appears harmful"
+        if low_risk
+        else "not enough evidence to compare acting with waiting"
+    )
+    return Ballot(Decision.ABSTAIN, VoteReason.NOTHING_TO_COMPARE, f"{summary}: {_describe_health(health)}")
 
 
-def _calm(found: Outlook | None) -> bool:
-    falls = found is not None and found.trend is not None and found.trend.high < 0
-    return found is not None and falls and not found.driving.pressed and found.expected is None
+def _is_usage_falling(projection: Outlook | None) -> bool:
+    falls = projection is not None and projection.trend is not None and projection.trend.high < 0
+    return projection is not None and falls and not projection.driving.pressed and projection.expected is None
 
 
-def _of_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
-    """A new memory limit must be above what is used now, and last for a while."""
+def _check_memory_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
+    """Reject a new memory limit that is below peak usage or would soon be exhausted."""
     for step in plan.steps:
         if (raised := new_memory_limit(step)) is None:
             continue
@@ -94,13 +100,13 @@ def _of_limits(plan: Plan, evidence: Evidence) -> Ballot | None:
 
 
 def new_memory_limit(step: Step) -> tuple[str, float] | None:
-    """Container and new memory limit in bytes, when the step sets one."""
+    """Return the container name and new memory limit in bytes, if the step sets one."""
     if step.action is not ActionName.SET_RESOURCES:
         return None
     for operation in step.operations:
         if operation.op is Op.REMOVE or "/resources" not in operation.path:
             continue
-        text = _memory_limit(operation.path, decode(operation.value))
+        text = _extract_memory_limit(operation.path, decode(operation.value))
         if text is not None:
             try:
                 return step.parameters.get("container", ""), float(parse_quantity(text))
@@ -109,8 +115,8 @@ def new_memory_limit(step: Step) -> tuple[str, float] | None:
     return None
 
 
-def _memory_limit(path: str, value: object) -> str | None:
-    """The limit in the value of an operation, wherever in ``resources`` it starts."""
+def _extract_memory_limit(path: str, value: object) -> str | None:
+    """Extract the memory limit from an operation on any level of ``resources``."""
     below = path.split("/resources", 1)[1].strip("/")
     for key in ["limits", "memory"][len(below.split("/")) if below else 0 :]:
         value = value.get(key) if isinstance(value, dict) else None
@@ -118,13 +124,13 @@ def _memory_limit(path: str, value: object) -> str | None:
     return value if matches and isinstance(value, str) else None
 
 
-def _size(wanted: Demand) -> str:
+def _describe_demand(wanted: Demand) -> str:
     cpu = wanted.per_pod.get("cpu", Decimal(0))
     memory = readable(float(wanted.per_pod.get("memory", Decimal(0))))
     return f"{wanted.pods} pod(s) of {cpu.normalize():f} cores and {memory}"
 
 
-def _known(health: WorkloadHealth | None) -> str:
+def _describe_health(health: WorkloadHealth | None) -> str:
     if health is None:
-        return "there is no object to look at"
-    return f"{health.target}: {health.message}; no series with a limit says more"
+        return "there is no target object"
+    return f"{health.target}: {health.message}; usage metrics are inconclusive"

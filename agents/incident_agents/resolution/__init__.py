@@ -1,1 +1,1 @@
-"""Resolution: candidate plans from Runbooks, best first."""
+"""The resolution agent: proposes plans from Runbooks, best first."""

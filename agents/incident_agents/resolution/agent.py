@@ -1,4 +1,4 @@
-"""Resolution as an agent: what it reads, and when it proposes."""
+"""The resolution agent's reads and the timing of its proposals."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ _log = structlog.get_logger(__name__)
 
 
 class ResolutionAgent:
-    """``packaged`` runbooks count where the cluster has none of their name: a team overrides one by its name."""
+    """The agent that proposes plans. Runbooks in the cluster override ``packaged`` ones by name."""
 
     role = Role.RESOLUTION
     speaks_in = frozenset({Phase.DIAGNOSING, Phase.PLANNING})
@@ -46,50 +46,52 @@ class ResolutionAgent:
     ) -> None:
         self._cluster = cluster
         self._packaged = list(packaged)
-        self._told: set[str] = set()
+        self._logged_errors: set[str] = set()
         self._rules = rules
         self._source = source
 
     async def speak(self, case: Case) -> Proposal | None:
-        """One proposal for each time that plans are asked for, and one more when what held it up has passed.
+        """Publish one proposal per planning request, and another when a guard's hold clears.
 
-        Nothing is proposed that the executor would refuse whenever it is asked: the next runbook is.
+        A plan that the executor would always refuse is skipped in favour of the next Runbook.
         """
         hypotheses = wanted(case, LEAST)
         if not hypotheses:
             return None
         if case.incident.status.phase is Phase.PLANNING:
-            # What was diagnosed is of before the last plan; voters judge by what they see now.
-            _, found_now = await self._source.diagnosis(case.incident)
-            hypotheses = found_now.hypotheses if confident(found_now, LEAST) else hypotheses
+            # The published diagnosis predates the last plan, and voters use current evidence.
+            _, current = await self._source.diagnosis(case.incident)
+            hypotheses = current.hypotheses if confident(current, LEAST) else hypotheses
             hypotheses = [add_reported_config_error(hypothesis, case.diagnosis()) for hypothesis in hypotheses]
         incident, status = case.incident, case.incident.status
-        done = tried_runbooks(status.consensus.history, status.execution.attempts)
-        runbooks = await self._runbooks()
-        found, book = await self._rules.candidates(incident, hypotheses, runbooks, done, case.now, case.now)
-        lacks_history = any(entry.reason in _NEEDS_JOURNAL for entry in found.declined)
-        if lacks_history and any(is_journal_behind(situation, case.now) for situation in book.situations.values()):
+        tried = tried_runbooks(status.consensus.history, status.execution.attempts)
+        runbooks = await self._load_runbooks()
+        candidates, rulebook = await self._rules.candidates(incident, hypotheses, runbooks, tried, case.now, case.now)
+        lacks_history = any(entry.reason in _NEEDS_JOURNAL for entry in candidates.declined)
+        if lacks_history and any(is_journal_behind(situation, case.now) for situation in rulebook.situations.values()):
             raise Unavailable("the change journals have not stored the latest edit yet; planning is retried")
-        if hypotheses[0].confidence < MIN_CONFIDENCE and all(plan.only_asks for plan in found.plans[:1]):
-            return None  # who is asked about so little would learn nothing; a surer diagnosis may follow
-        said = proposal(incident, found, book.passing(found.plans[0]) if found.plans else None)
-        return None if says_the_same(said, case.proposal()) else said
+        if hypotheses[0].confidence < MIN_CONFIDENCE and all(plan.only_asks for plan in candidates.plans[:1]):
+            return None  # too uncertain to escalate; a more confident diagnosis may follow
+        new_proposal = proposal(
+            incident, candidates, rulebook.passing(candidates.plans[0]) if candidates.plans else None
+        )
+        return None if says_the_same(new_proposal, case.proposal()) else new_proposal
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
-        """Recomputed from the present objects, under the present rules."""
-        book = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
-        return vote(plan, case.proposal(), book.situations, bounds_of(book.policy), book.certain(plan))
+        """Vote after recomputing the plan from the current objects and policy."""
+        rulebook = await self._rules.read(case.incident, (step.target for step in plan.steps), case.now)
+        return vote(plan, case.proposal(), rulebook.situations, bounds_of(rulebook.policy), rulebook.certain(plan))
 
-    async def _runbooks(self) -> list[Runbook]:
-        found, problems = runbooks_of(await self._cluster.list(RUNBOOK))
+    async def _load_runbooks(self) -> list[Runbook]:
+        installed, problems = runbooks_of(await self._cluster.list(RUNBOOK))
         for problem in problems:
-            _log.warning("Runbook is not readable and is left out", problem=problem)
-        mistakes = {problem for runbook in found for problem in _mistakes(runbook)}
-        for problem in sorted(mistakes - self._told):
-            _log.warning("Runbook has a mistake: it is never planned, or never proven", problem=problem)
-        self._told = mistakes
-        return merged(found, self._packaged)
+            _log.warning("Skipping a Runbook that cannot be parsed", problem=problem)
+        errors = {problem for runbook in installed for problem in _lint_runbook(runbook)}
+        for problem in sorted(errors - self._logged_errors):
+            _log.warning("Runbook is invalid: it can never be planned or never be verified", problem=problem)
+        self._logged_errors = errors
+        return merged(installed, self._packaged)
 
 
-def _mistakes(runbook: Runbook) -> list[str]:
+def _lint_runbook(runbook: Runbook) -> list[str]:
     return [*unknown_facts(runbook, KNOWN), *wrong_parameters(runbook), *unmeasurable(runbook)]

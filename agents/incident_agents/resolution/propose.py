@@ -1,4 +1,4 @@
-"""When plans are asked for, and how many fit into a statement. Pure."""
+"""When to propose plans, and how many fit in a statement. Pure."""
 
 from __future__ import annotations
 
@@ -12,37 +12,36 @@ from incident_commander.guards.guard import GuardVerdict
 from incident_commander.planning.planner import Candidates
 
 LARGEST_PROPOSAL = 40_000
-"""Bytes of canonical JSON. Base64 makes four of three, and an envelope has 65,536 characters."""
+"""Bytes of canonical JSON. Base64 adds a third, and an envelope holds 65,536 characters."""
 
 
 def wanted(case: Case, min_confidence: int) -> list[Hypothesis]:
-    """The hypotheses to plan for, or none when there is nothing (new) to propose.
+    """Return the hypotheses to plan for, or an empty list if no new proposal is needed.
 
-    A proposal answers one planning serial. While the Incident is still being diagnosed, a later diagnosis asks anew;
-    one that is held up is looked at again until it no longer is.
+    Each planning serial gets one proposal, unless a newer diagnosis arrives. A proposal on hold is re-evaluated until
+    the hold clears.
     """
     diagnosis = case.diagnosis()
     serial = case.incident.status.planning_serial
     if diagnosis is None or not serial or not confident(diagnosis, min_confidence):
         return []
-    before = case.proposal()
-    if before is not None and case.own is not None and before.serial == serial and before.hold is None:
+    previous = case.proposal()
+    if previous is not None and case.own is not None and previous.serial == serial and previous.hold is None:
         newer = any(s.body is diagnosis and s.issued_at > case.own.issued_at for s in case.statements.values())
         return list(diagnosis.hypotheses) if newer else []
     return list(diagnosis.hypotheses)
 
 
 def merged(installed: list[Runbook], packaged: list[Runbook]) -> list[Runbook]:
-    """Runbooks of the API server, and those of the package whose name nobody has taken."""
+    """Return the installed Runbooks plus the packaged ones that they do not override by name."""
     names = {runbook.metadata.name for runbook in installed}
     return [*installed, *(r for r in packaged if r.metadata.name not in names)]
 
 
 def proposal(incident: Incident, found: Candidates, held: GuardVerdict | None = None) -> Proposal:
-    """The best plan, and the one that hands over to people where it comes next, as far as they fit.
+    """Build a proposal from the best plan, plus the next if it only escalates, within the size limit.
 
-    Any other would be asked for anew after the first: it is about objects as they are now. ``held``: what stands in the
-    way of the first for now.
+    Other plans would be stale after the first has run. ``held`` is a temporary denial of the first plan.
     """
     plans = [*found.plans[:1], *(plan for plan in found.plans[1:2] if plan.only_asks)]
     hold = None
@@ -51,32 +50,32 @@ def proposal(incident: Incident, found: Candidates, held: GuardVerdict | None = 
     message = found.message
     rejected = [RejectedPlan(runbook=d.runbook, reason=d.reason, message=d.message[:1024]) for d in found.declined]
     while True:
-        said = Proposal(
+        draft = Proposal(
             serial=incident.status.planning_serial,
             plans=plans,
             message=message[:1024],
             rejected=rejected[:MAX_REJECTED_PLANS],
             hold=hold,
         )
-        if not plans or (size := len(canonical_json(said.to_json()))) <= LARGEST_PROPOSAL:
-            return said
-        left_out = plans.pop()
+        if not plans or (size := len(canonical_json(draft.to_json()))) <= LARGEST_PROPOSAL:
+            return draft
+        dropped = plans.pop()
         if not plans:
-            rejected.insert(0, RejectedPlan(runbook=left_out.runbook, reason="PlanTooLarge"))
+            rejected.insert(0, RejectedPlan(runbook=dropped.runbook, reason="PlanTooLarge"))
             message = (
-                f"{left_out.runbook}: PlanTooLarge (with all that it changes it takes {size:,} bytes, and a statement"
-                f" holds {LARGEST_PROPOSAL:,}; do it by hand: {left_out.summary}); {message}"
+                f"{dropped.runbook}: PlanTooLarge (the plan is {size:,} bytes and the limit is {LARGEST_PROPOSAL:,}; "
+                f"apply it manually: {dropped.summary}); {message}"
             )
 
 
 def says_the_same(said: Proposal, before: Proposal | None) -> bool:
-    """Whether a proposal that is held up still is, by the same guard: nothing new, and not worth a write."""
+    """Return True if both proposals are on hold for the same guard and reason, so no write is needed."""
     if before is None or before.serial != said.serial or before.hold is None or said.hold is None:
         return False
     return (before.hold.guard, before.hold.reason) == (said.hold.guard, said.hold.reason)
 
 
 def confident(diagnosis: Diagnosis, least: int) -> bool:
-    """Whether it names a cause on which somebody would act."""
+    """Return True if the top hypothesis has a known cause and a confidence of ``least`` or more."""
     top = diagnosis.hypotheses[0] if diagnosis.hypotheses else None
     return top is not None and top.cause is not Cause.UNKNOWN and top.confidence >= least

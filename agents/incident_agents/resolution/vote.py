@@ -1,4 +1,4 @@
-"""Is the plan still what was proposed? Pure."""
+"""The vote on whether a plan still matches the proposal. Pure."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from incident_commander.errors import Refusal
 from incident_commander.guards.guard import GuardVerdict
 from incident_commander.planning.recompute import confirm_step
 
-_AS_REFUSED = frozenset({Reason.PLAN_STALE, Reason.TARGET_REPLACED, Reason.NO_OP, Reason.OUTSIDE_CATALOGUE})
+_PASSTHROUGH_REASONS = frozenset({Reason.PLAN_STALE, Reason.TARGET_REPLACED, Reason.NO_OP, Reason.OUTSIDE_CATALOGUE})
 
 
 def vote(
@@ -23,12 +23,13 @@ def vote(
     bounds: Bounds,
     forbidden: GuardVerdict | None = None,
 ) -> Ballot:
-    """``situations`` by ``str(TargetRef)``, read just now; a target that is not among them does not exist.
+    """Approve a plan that is in this agent's proposal (``said``) and that the live objects still yield.
 
-    ``forbidden``: why it would not be proposed now; the reason of that vote is the guard's.
+    ``situations`` is keyed by ``str(TargetRef)`` and omits targets that do not exist. ``forbidden`` is a current guard
+    denial, whose reason becomes the vote's.
     """
-    if said is None or all(mine.digest != plan.digest for mine in said.plans):
-        message = "this plan is not one that was proposed"
+    if said is None or all(proposed.digest != plan.digest for proposed in said.plans):
+        message = "the resolution agent did not propose this plan"
         return Ballot(Decision.REJECT, VoteReason.NOT_PROPOSED, message)
     for step in plan.steps:
         situation = situations.get(str(step.target))
@@ -38,8 +39,8 @@ def vote(
         try:
             confirm_step(plan, step, situation, bounds)
         except Refusal as refusal:
-            reason = refusal.reason if refusal.reason in _AS_REFUSED else VoteReason.NO_LONGER_POSSIBLE
+            reason = refusal.reason if refusal.reason in _PASSTHROUGH_REASONS else VoteReason.NO_LONGER_POSSIBLE
             return Ballot(Decision.REJECT, reason, f"step {step.name}: {refusal}")
     if forbidden is not None:
-        return Ballot(Decision.REJECT, forbidden.reason, f"would not be proposed any more: {forbidden.message}")
-    return Ballot(Decision.APPROVE, VoteReason.PLAN_UNCHANGED, "the present objects yield the same steps")
+        return Ballot(Decision.REJECT, forbidden.reason, f"a guard now blocks the plan: {forbidden.message}")
+    return Ballot(Decision.APPROVE, VoteReason.PLAN_UNCHANGED, "the current objects yield the same steps")

@@ -1,1 +1,1 @@
-"""Verification: does the dry-run pass, can it be undone, can success be measured?"""
+"""The verification agent: checks that a plan passes a dry run and can be undone and verified."""

@@ -1,4 +1,4 @@
-"""Verification as an agent: tries each step without writing it, and its instruments."""
+"""The verification agent's dry runs and its probes of the plan's checks."""
 
 from __future__ import annotations
 
@@ -33,13 +33,13 @@ from incident_commander.evidence.owners import Objects
 from incident_commander.evidence.scope import polling
 from incident_commander.ports import Cluster, Metrics, Object
 
-_TRIES = 3
-"""The status of a sick workload changes all the time, and with it the resourceVersion that a patch is bound to."""
+_MAX_ATTEMPTS = 3
+"""An unhealthy workload's status changes often, invalidating the resourceVersion that a patch tests."""
 _FIELD_MANAGER = agent_field_manager(Role.VERIFICATION.value)
 
 
 class VerificationAgent:
-    """``metrics`` None: there is no Prometheus. Writes nothing: an admission policy holds it to dry-runs."""
+    """The agent that dry-runs plans. Admission policy forbids it real writes. ``metrics`` is optional."""
 
     role = Role.VERIFICATION
     speaks_in: frozenset[Phase] = frozenset()
@@ -50,28 +50,25 @@ class VerificationAgent:
         self._rules = rules
 
     async def speak(self, case: Case) -> Body | None:
-        """Nothing before there is a plan."""
+        """Return None: this agent only votes."""
         return None
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
-        """Does a trial run pass, can it be undone, can it be measured?
-
-        A trial run is what the executor would do: its guards, then the API server's own dry-run.
-        """
-        tries, instruments, book = await asyncio.gather(
-            asyncio.gather(*(self._try(step) for step in plan.steps)),
-            self._instruments(case.incident, plan, case.now),
+        """Vote on whether the plan passes the guards and a server-side dry run, and can be undone and verified."""
+        dry_runs, instruments, rulebook = await asyncio.gather(
+            asyncio.gather(*(self._dry_run_step(step) for step in plan.steps)),
+            self._probe_checks(case.incident, plan, case.now),
             self._rules.read(case.incident, (step.target for step in plan.steps), case.now),
         )
-        return vote(plan, tries, instruments, book.certain(plan))
+        return vote(plan, dry_runs, instruments, rulebook.certain(plan))
 
-    async def _try(self, step: Step) -> DryRun:
+    async def _dry_run_step(self, step: Step) -> DryRun:
         if step.verb is Verb.NONE:
             return DryRun(step.name, Tried.PASSED, "nothing is written")
         problem = ""
-        for _ in range(_TRIES):
+        for _ in range(_MAX_ATTEMPTS):
             try:
-                await self._ask(step)
+                await self._send_dry_run(step)
             except (Refusal, NotFound) as error:
                 return DryRun(step.name, Tried.CHANGED, str(error))
             except Conflict as error:
@@ -80,74 +77,82 @@ class VerificationAgent:
             except (Invalid, AlreadyExists, DisruptionRefused) as error:
                 return DryRun(step.name, Tried.REFUSED, str(error))
             except Forbidden as error:
-                # RBAC that forbids us to try says nothing about the executor; an admission policy's no does.
-                tried = Tried.REFUSED if "denied" in str(error) else Tried.UNKNOWN
-                return DryRun(step.name, tried, str(error))
+                # An admission denial also applies to the executor; this agent's RBAC does not.
+                outcome = Tried.REFUSED if "denied" in str(error) else Tried.UNKNOWN
+                return DryRun(step.name, outcome, str(error))
             except ClusterError as error:
                 return DryRun(step.name, Tried.UNKNOWN, str(error))
             return DryRun(step.name, Tried.PASSED)
-        return DryRun(step.name, Tried.UNKNOWN, f"the object changed at each of {_TRIES} tries: {problem}")
+        return DryRun(
+            step.name, Tried.UNKNOWN, f"the object changed during each of {_MAX_ATTEMPTS} attempts: {problem}"
+        )
 
-    async def _ask(self, step: Step) -> None:
+    async def _send_dry_run(self, step: Step) -> None:
         current = await look(self._cluster, address(step.target))
         if current is None:
             raise NotFound(f"{step.target} does not exist")
         await send(self._cluster, to_do(step, current), dry_run=True, field_manager=_FIELD_MANAGER)
 
-    async def _instruments(self, incident: Incident, plan: Plan, now: datetime) -> Instruments:
-        wanted, target = plan.verification, incident.spec.target_ref
+    async def _probe_checks(self, incident: Incident, plan: Plan, now: datetime) -> Instruments:
+        verification, target = plan.verification, incident.spec.target_ref
         health, alerts, checks = await asyncio.gather(
-            self._health(target) if wanted.workload_healthy and target is not None else _not_asked(),
-            self._alerts(incident, now) if wanted.alert_resolved and incident.spec.alerts else _not_asked(),
-            self._queries(plan, now) if wanted.promql else _not_asked(),
+            self._probe_health(target) if verification.workload_healthy and target is not None else _skip_probe(),
+            self._probe_alerts(incident, now)
+            if verification.alert_resolved and incident.spec.alerts
+            else _skip_probe(),
+            self._probe_queries(plan, now) if verification.promql else _skip_probe(),
         )
         problem, doubt = checks if checks is not None else (None, "")
         return Instruments(health, alerts, problem, doubt)
 
-    async def _health(self, target: TargetRef) -> str:
-        """Empty when the workload's health can be read: healthy or not, but not unknown."""
+    async def _probe_health(self, target: TargetRef) -> str:
+        """Return why the workload's health cannot be determined, or an empty string if it can."""
         objects: dict[str, list[Object]] = {}
         try:
             for kind in polling(target).kinds:
                 objects[kind.resource] = await self._cluster.list(kind, target.namespace)
         except ClusterError as error:
             return str(error)
-        return _judged(target, objects)
+        return _explain_unknown_health(target, objects)
 
-    async def _alerts(self, incident: Incident, now: datetime) -> str:
-        """Empty when somebody can tell whether the alert still fires."""
+    async def _probe_alerts(self, incident: Incident, now: datetime) -> str:
+        """Return why the alerts' state cannot be determined, or an empty string if it can."""
         if all(alert.status is AlertStatus.RESOLVED for alert in incident.spec.alerts):
             return ""
         if self._metrics is None:
-            return "no Prometheus is configured to ask"
+            return "no Prometheus is configured"
         try:
             up = await self._metrics.query(queries.sources_up(), now)
         except MetricsUnavailable as error:
             return str(error)
-        listening = any(value > 0 for series in up for _, value in series.points)
-        return "" if listening else "Prometheus has no scrape target that is up: its silence proves nothing"
+        is_scraping = any(value > 0 for series in up for _, value in series.points)
+        return (
+            ""
+            if is_scraping
+            else "Prometheus has no scrape target that is up, so the absence of an alert is inconclusive"
+        )
 
-    async def _queries(self, plan: Plan, now: datetime) -> tuple[str, str]:
-        """What is wrong with the checks, and which have no data now: those would be Inconclusive."""
+    async def _probe_queries(self, plan: Plan, now: datetime) -> tuple[str, str]:
+        """Run the PromQL checks. Return an error and a warning about checks without data; either may be empty."""
         if self._metrics is None:
-            return "no Prometheus is configured to ask", ""
-        silent: list[str] = []
+            return "no Prometheus is configured", ""
+        without_data: list[str] = []
         for check in plan.verification.promql:
             try:
-                found = await self._metrics.query(queries.expression(check.name, check.query), now)
+                results = await self._metrics.query(queries.expression(check.name, check.query), now)
             except MetricsUnavailable as error:
                 return f"{check.name}: {error}", ""
-            if not any(series.points for series in found):
-                silent.append(check.name)
-        return "", f"no data now for {', '.join(silent)}" if silent else ""
+            if not any(series.points for series in results):
+                without_data.append(check.name)
+        return "", f"no data now for {', '.join(without_data)}" if without_data else ""
 
 
-async def _not_asked() -> None:
+async def _skip_probe() -> None:
     return None
 
 
-def _judged(target: TargetRef, objects: Objects) -> str:
-    """Kinds whose health nobody knows cannot be measured by it; a workload that is only starting can."""
+def _explain_unknown_health(target: TargetRef, objects: Objects) -> str:
+    """Return why health cannot be used for verification, or an empty string. A starting workload is acceptable."""
     health = workload_health(target, objects)
     unknown = health.reason in ("KindNotJudged", "NotObserved", "PodsNotObserved")
     return f"{health.reason}: {health.message}" if unknown else ""

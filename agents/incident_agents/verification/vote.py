@@ -1,4 +1,4 @@
-"""From the dry-run's outcome and what can be measured to a vote. Pure."""
+"""The vote derived from dry-run results and the availability of verification checks. Pure."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from incident_commander.guards.guard import GuardVerdict
 
 
 class Tried(enum.StrEnum):
-    """What the API server said to one step's dry-run."""
+    """The outcome of one step's server-side dry run."""
 
     PASSED = "Passed"
     REFUSED = "Refused"
-    """Validation or an admission policy says no."""
+    """Validation or an admission policy denied the request."""
     CHANGED = "Changed"
-    """The object is not what the plan was made for."""
+    """The object has changed since planning."""
     UNKNOWN = "Unknown"
-    """No usable answer, or we may not ask."""
+    """There was no usable response, or the agent lacks permission."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,9 +37,9 @@ class DryRun:
 
 @dataclass(frozen=True, slots=True)
 class Instruments:
-    """What success could be measured with now; None: the plan does not ask for it. A text says what is wrong.
+    """The state of each verification check: None if unused, empty if working, otherwise an error message.
 
-    ``doubt``: the instruments work, and yet some of them show nothing now.
+    ``doubt`` describes checks that work but currently return no data.
     """
 
     health: str | None = None
@@ -48,62 +48,62 @@ class Instruments:
     doubt: str = ""
 
     def problems(self) -> list[str]:
-        """What cannot be measured now."""
+        """Return a message for each check that is unavailable."""
         named = {"workload health": self.health, "the alert": self.alerts, "PromQL checks": self.queries}
         return [f"{name}: {problem}" for name, problem in named.items() if problem]
 
     def any_asked(self) -> bool:
-        """Whether the plan measures anything at all."""
+        """Return True if the plan uses at least one check."""
         return any(value is not None for value in (self.health, self.alerts, self.queries))
 
 
 def vote(plan: Plan, tries: Sequence[DryRun], instruments: Instruments, refused: GuardVerdict | None = None) -> Ballot:
-    """``refused``: what the executor's guards say in a trial run.
+    """Vote from the dry runs, the available checks and ``refused``, the guard denial if there is one.
 
-    Changed and refused steps first, then what can never be proven or taken back, then what is merely unknown.
+    Changed and denied steps take precedence, then plans that cannot be undone or verified, then unknown results.
     """
-    told = measurement(plan, instruments)
+    measurability = measurement(plan, instruments)
     refusals = {Tried.CHANGED: VoteReason.TARGET_CHANGED, Tried.REFUSED: VoteReason.DRY_RUN_REFUSED}
-    for tried, reason in refusals.items():
-        if found := [t for t in tries if t.tried is tried]:
-            return Ballot(Decision.REJECT, reason, _list(found))
+    for outcome, reason in refusals.items():
+        if failed := [t for t in tries if t.tried is outcome]:
+            return Ballot(Decision.REJECT, reason, _format_dry_runs(failed))
     if refused is not None:
-        message = f"the trial run ends at guard {refused.guard}, so nothing could be measured: {refused.message}"
+        message = f"guard {refused.guard} blocks the dry run: {refused.message}"
         return Ballot(Decision.REJECT, refused.reason, message)
     writing = [step for step in plan.steps if step.verb is not Verb.NONE]
-    if final := [s for s in writing if s.risk is Risk.HIGH and not s.undo.possible]:
-        message = "; ".join(f"step {s.name} is of high risk and cannot be undone: {s.undo.reason}" for s in final)
+    if irreversible := [s for s in writing if s.risk is Risk.HIGH and not s.undo.possible]:
+        message = "; ".join(f"step {s.name} is high risk and cannot be undone: {s.undo.reason}" for s in irreversible)
         return Ballot(Decision.REJECT, VoteReason.NOT_UNDOABLE, message)
-    if not told.measurable:
-        return Ballot(Decision.REJECT, VoteReason.NOT_MEASURABLE, told.message)
+    if not measurability.measurable:
+        return Ballot(Decision.REJECT, VoteReason.NOT_MEASURABLE, measurability.message)
     if instruments.doubt:
         return Ballot(Decision.ABSTAIN, VoteReason.NOT_MEASURABLE, instruments.doubt)
     if unknown := [t for t in tries if t.tried is Tried.UNKNOWN]:
-        return Ballot(Decision.ABSTAIN, VoteReason.DRY_RUN_UNKNOWN, _list(unknown))
+        return Ballot(Decision.ABSTAIN, VoteReason.DRY_RUN_UNKNOWN, _format_dry_runs(unknown))
     undo = "all steps can be undone" if all(s.undo.possible for s in plan.steps) else "not every step can be undone"
-    message = f"the API server accepts all {len(plan.steps)} steps; {undo}; {told.message}"
+    message = f"the API server accepts all {len(plan.steps)} steps; {undo}; {measurability.message}"
     return Ballot(Decision.APPROVE, VoteReason.DRY_RUN_PASSED, message)
 
 
 def measurement(plan: Plan, instruments: Instruments) -> Measurement:
-    """How success will be measured, and whether that is possible now.
+    """Describe how the plan will be verified and whether that is possible now.
 
-    One instrument that is out makes the verdict Inconclusive at best, so all that the plan asks for must work.
+    Every check must work, because one unavailable check makes the verdict Inconclusive at best.
     """
     if not instruments.any_asked():
-        return Measurement(measurable=False, message="the plan names nothing by which success could be measured")
+        return Measurement(measurable=False, message="the plan defines no verification checks")
     if problems := instruments.problems():
         return Measurement(measurable=False, message="; ".join(problems)[:1024])
     checks = plan.verification
-    asked = {
+    used_checks = {
         "workload health": instruments.health is not None,
         "the alert": instruments.alerts is not None,
         f"{len(checks.promql)} PromQL checks": instruments.queries is not None,
     }
-    by = ", ".join(name for name, wanted in asked.items() if wanted)
+    names = ", ".join(name for name, used in used_checks.items() if used)
     window, settle = duration(checks.window_seconds), duration(checks.settle_seconds)
-    return Measurement(measurable=True, message=f"measured for {window} (the first {settle} to settle) by {by}")
+    return Measurement(measurable=True, message=f"measured for {window} (the first {settle} to settle) by {names}")
 
 
-def _list(found: Sequence[DryRun]) -> str:
-    return "; ".join(f"step {one.step}: {one.message}" for one in found)
+def _format_dry_runs(dry_runs: Sequence[DryRun]) -> str:
+    return "; ".join(f"step {run.step}: {run.message}" for run in dry_runs)

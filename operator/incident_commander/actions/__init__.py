@@ -1,4 +1,5 @@
-"""What can be done to a workload, one action a file: current objects and parameters → write, undo, risk. Pure.
+"""The action catalogue, one action per file. Each turns objects and parameters into a write, an undo and a risk.
 
-For whoever plans, votes on, guards or carries out a plan. The outside stays outside: objects come as arguments.
+Actions are pure and shared by the planner, voters, guards and executor. Re-derivation ignores a step's ``summary`` but
+compares ``undo.reason``, so rewording that text invalidates stored plans.
 """

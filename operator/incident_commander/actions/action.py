@@ -1,4 +1,4 @@
-"""What an action is: a pure function from current objects to one fully spelled-out step."""
+"""The action interface: a pure function from live objects to one fully specified step."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from incident_commander.ports import Object, Version
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """Limits of the policy that an action keeps to (quantities as Kubernetes quantities)."""
+    """The policy limits that apply to actions. Sizes are Kubernetes quantities."""
 
     max_replicas: int = 20
     max_memory: str = "4Gi"
     max_cpu: str = "4"
     min_healthy_percent: int = 51
     max_volume: str = ""
-    """Largest size of a volume; empty: none may grow, for it can never shrink again."""
+    """The maximum volume size. Empty forbids expansion, which is irreversible."""
     delete_empty_dir_data: bool = False
     """Whether pods whose emptyDir volumes would be lost may be evicted (as ``--delete-emptydir-data`` of kubectl)."""
     network_policies_enforced: bool = False
@@ -30,18 +30,17 @@ class Bounds:
 
 @dataclass(frozen=True, slots=True)
 class Situation:
-    """The current objects that an action may look at.
+    """The live objects available to an action.
 
-    ``related`` holds what belongs to the target, by ``Kind.resource``: its ReplicaSets or
-    ControllerRevisions, its Pods, its HPAs, its owner. ``resize_offered``: the API server serves
-    ``pods/resize`` (KEP-1287).
+    ``related`` holds the target's ReplicaSets or ControllerRevisions, Pods, HPAs and owner, keyed by ``Kind.resource``.
+    ``resize_offered`` is True if the API server serves ``pods/resize`` (KEP-1287).
     """
 
     target: Object
     related: Mapping[str, Sequence[Object]] = field(default_factory=dict)
     resize_offered: bool = False
     versions: Sequence[Version] | None = None
-    """What the target was, as ``ChangeHistory.versions`` tells it; None: nobody asked, or could."""
+    """The target's versions from ``ChangeHistory.versions``, or None if they were not read."""
     callers: Sequence[Dependant] = ()
     """Workloads that call the target through one of its Services."""
     config_maps: Sequence[Object] = ()
@@ -56,7 +55,7 @@ class Situation:
 
 @dataclass(frozen=True, slots=True)
 class Parameters:
-    """Names of what an action takes: all of ``needed``, at least one of ``some`` where there are any."""
+    """An action's parameter names. All of ``needed`` are required, and at least one of ``some`` if any are listed."""
 
     needed: tuple[str, ...] = ()
     some: tuple[str, ...] = ()
@@ -64,13 +63,13 @@ class Parameters:
 
     @property
     def known(self) -> tuple[str, ...]:
-        """All of them."""
+        """All accepted parameter names."""
         return (*self.needed, *self.some, *self.optional)
 
 
 @dataclass(frozen=True, slots=True)
 class StepRequest:
-    """What an action is asked for; ``parameters`` are those of the runbook's step."""
+    """The input of an action. ``parameters`` come from the Runbook step."""
 
     action: Action
     situation: Situation
@@ -85,9 +84,9 @@ class Action(ABC):
 
     name: ActionName
     kinds: frozenset[str]
-    """Kinds of targets it can act on."""
+    """The supported target kinds."""
     on_any_kind: bool = False
-    """Whether it takes custom resources as well."""
+    """Whether custom resources are also supported."""
     takes: Parameters = Parameters()
 
     def plan(
@@ -99,14 +98,13 @@ class Action(ABC):
         issued_at: datetime,
         step_name: str,
     ) -> Step:
-        """The step, with operations, pre-image, undo and risk.
+        """Build the step, including its operations, pre-image, undo and risk.
 
-        Raises ``errors.Refusal`` (reason constant, message that tells what to do) when a parameter is
-        wrong, a precondition does not hold, a bound would be exceeded, or there is nothing to change
-        (reason ``NothingToChange``).
+        Raises ``Refusal`` if a parameter is invalid, a precondition fails, a limit would be exceeded, or there is
+        nothing to change (reason ``NothingToChange``).
         """
         return self.step(StepRequest(self, situation, parameters, bounds, issued_at, step_name))
 
     @abstractmethod
     def step(self, request: StepRequest) -> Step:
-        """See ``plan``."""
+        """Build the step for a request. Raises ``Refusal`` as described in ``plan``."""

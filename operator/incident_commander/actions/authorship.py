@@ -1,8 +1,9 @@
-"""Who made the fields of an object what they are, as ``metadata.managedFields`` proves. Pure.
+"""Field authorship according to ``metadata.managedFields``. Pure.
 
-An update takes each field that it adds or changes from everybody else. One that writes what stands there already takes
-nothing, and a field that was removed belongs to nobody. So who holds a field that differs from before wrote it since;
-only server-side apply shares a field, with whoever holds the same value.
+An update takes sole ownership of each field that it adds or changes. Writing an unchanged value takes nothing, and a
+removed field has no manager. The manager of a changed field is therefore its last writer. Only server-side apply shares
+a field, among managers that set the same value.
+
 Sources: kubernetes.io "Server-Side Apply"; structured-merge-diff ``merge/update.go``; apimachinery ``managedfields``.
 """
 
@@ -35,25 +36,26 @@ class Holder:
 
     @property
     def ours(self) -> bool:
-        """Whether it is the executor's own."""
+        """Whether this is the executor's entry."""
         return (self.manager, self.operation) == (FIELD_MANAGER_EXECUTOR, "Update")
 
     @property
     def of_controllers(self) -> bool:
-        """Whether it is Kubernetes itself, and no person and no tool of theirs."""
+        """Whether this is kube-controller-manager's entry."""
         return self.manager == "kube-controller-manager"
 
     def __str__(self) -> str:
-        """``kubectl-edit at 2026-01-01T12:00:00Z``."""
+        """Format as ``kubectl-edit at 2026-01-01T12:00:00Z``."""
         return f"{self.manager} at {self.time}" if self.time else self.manager
 
 
 @dataclass(frozen=True, slots=True)
 class Authorship:
-    """Of the fields that a step writes, as far as they differ from what stood there before it.
+    """The managers of a step's fields that differ from its pre-image.
 
-    ``ours``: we hold at least one of them, and wrote the last one ``at`` that time. ``others``: who else holds one.
-    ``nobodys``: one that nobody holds, as when the list was emptied. A step that only removes leaves none of these.
+    ``ours`` is True if the executor manages at least one, and ``at`` is its last write. ``others`` are the other
+    managers. ``nobodys`` is True if a field has no manager, for example after managedFields was cleared. None of these
+    is set for a step that only removes fields.
     """
 
     ours: bool
@@ -62,15 +64,15 @@ class Authorship:
     at: datetime | None = None
 
 
-_Held = Sequence[tuple[Holder, Mapping[str, Any]]]
-"""Who holds something here, and what of it: a part of ``fieldsV1``."""
+_ManagerTrees = Sequence[tuple[Holder, Mapping[str, Any]]]
+"""The managers at one path, each with its ``fieldsV1`` subtree."""
 
 
 def authorship(step: Step | StepRecord, found: Object) -> Authorship:
-    """Who wrote what the step was to write."""
+    """Return the managers of the step's fields in the live object ``found``."""
     before = {field.path: decode(field.value) for field in step.pre_image}
     written = {operation.path for operation in step.operations}
-    changed = [leaf for path in sorted(written) for leaf in _leaves(found, path, before.get(path, ABSENT))]
+    changed = [leaf for path in sorted(written) for leaf in _iter_leaf_managers(found, path, before.get(path, ABSENT))]
     ours = [holder for leaf in changed for holder in leaf if holder.ours]
     others = {holder for leaf in changed for holder in leaf if not holder.ours}
     return Authorship(
@@ -82,29 +84,34 @@ def authorship(step: Step | StepRecord, found: Object) -> Authorship:
 
 
 def changed_back_by(record: StepRecord, found: Object) -> Holder | None:
-    """Who last wrote what stands there instead of what the step wrote; None: we, Kubernetes, or nobody knows."""
+    """Return the last manager to overwrite the step's values, ignoring the executor and kube-controller-manager."""
     written = {op.path: decode(op.value) for op in record.operations}
-    return _last(holder for path, value in written.items() for leaf in _leaves(found, path, value) for holder in leaf)
+    return _find_last_external(
+        holder for path, value in written.items() for leaf in _iter_leaf_managers(found, path, value) for holder in leaf
+    )
 
 
 def last_writer(obj: Object, paths: Iterable[str]) -> tuple[bool, Holder | None]:
-    """Whether anybody is known to hold one of these fields, and the last of them who is neither we nor Kubernetes."""
-    holders = [holder for path in paths for leaf in _leaves(obj, path, ABSENT) for holder in leaf]
-    return bool(holders), _last(holders)
+    """Return whether any of the fields has a manager, and the latest external manager.
+
+    The executor and kube-controller-manager are not external.
+    """
+    holders = [holder for path in paths for leaf in _iter_leaf_managers(obj, path, ABSENT) for holder in leaf]
+    return bool(holders), _find_last_external(holders)
 
 
-def _last(holders: Iterable[Holder]) -> Holder | None:
+def _find_last_external(holders: Iterable[Holder]) -> Holder | None:
     others = (holder for holder in holders if not holder.ours and not holder.of_controllers)
     return max(others, key=lambda holder: holder.time, default=None)
 
 
 def editors(obj: Object) -> list[Holder]:
-    """Everybody but us who holds a field outside of ``status``, the last one first."""
-    found = [holder for holder, held in _entries(obj) if not holder.ours and set(held) - {"f:status"}]
-    return sorted(found, key=lambda holder: holder.time, reverse=True)
+    """Return the managers of non-status fields, newest first, excluding the executor."""
+    managers = [holder for holder, tree in _parse_entries(obj) if not holder.ours and set(tree) - {"f:status"}]
+    return sorted(managers, key=lambda holder: holder.time, reverse=True)
 
 
-def _entries(obj: Object) -> _Held:
+def _parse_entries(obj: Object) -> _ManagerTrees:
     return [
         (
             Holder(fields.text(entry, "manager"), fields.text(entry, "operation"), fields.text(entry, "time")),
@@ -114,63 +121,63 @@ def _entries(obj: Object) -> _Held:
     ]
 
 
-def _leaves(obj: Object, path: str, before: object) -> Iterator[list[Holder]]:
-    held, at, value = _entries(obj), "", obj
+def _iter_leaf_managers(obj: Object, path: str, before: object) -> Iterator[list[Holder]]:
+    trees, prefix, value = _parse_entries(obj), "", obj
     for token in jsonpointer.JsonPointer(path).parts:
-        held, at = _below(held, value, token), at + pointer(token)
-        value = read(obj, at)  # type: ignore[assignment]
-    yield from _changed(at, before, value, held)
+        trees, prefix = _descend(trees, value, token), prefix + pointer(token)
+        value = read(obj, prefix)  # type: ignore[assignment]
+    yield from _iter_changed_leaves(prefix, before, value, trees)
 
 
-def _changed(path: str, before: object, now: object, held: _Held) -> Iterator[list[Holder]]:
-    """The holders of each single field that was added or is another than before."""
-    if now is ABSENT or now is None or same(path, before, now):
+def _iter_changed_leaves(path: str, before: object, current: object, trees: _ManagerTrees) -> Iterator[list[Holder]]:
+    """Yield the managers of each leaf field that was added or changed."""
+    if current is ABSENT or current is None or same(path, before, current):
         return
-    if not now or not isinstance(now, dict | list) or not _divided(held):
-        yield [holder for holder, _ in held]
-    elif isinstance(now, dict):
-        for key, value in now.items():
+    if not current or not isinstance(current, dict | list) or not _is_granular(trees):
+        yield [holder for holder, _ in trees]
+    elif isinstance(current, dict):
+        for key, value in current.items():
             earlier = before.get(key, ABSENT) if isinstance(before, dict) else ABSENT
-            yield from _changed(path + pointer(key), earlier, value, _below(held, now, key))
+            yield from _iter_changed_leaves(path + pointer(key), earlier, value, _descend(trees, current, key))
     else:
         earlier_items = before if isinstance(before, list) else []
-        for place, item in enumerate(now):
-            mark = _mark(item, held)
-            earlier = next((old for old in earlier_items if _mark(old, held) == mark), ABSENT)
-            yield from _changed(path + pointer(place), earlier, item, _below(held, now, place))
+        for index, item in enumerate(current):
+            identity = _get_item_identity(item, trees)
+            earlier = next((old for old in earlier_items if _get_item_identity(old, trees) == identity), ABSENT)
+            yield from _iter_changed_leaves(path + pointer(index), earlier, item, _descend(trees, current, index))
 
 
-def _divided(held: _Held) -> bool:
-    """Whether what is here is held in parts; else it is one field."""
-    return any(set(part) - {"."} for _, part in held)
+def _is_granular(trees: _ManagerTrees) -> bool:
+    """Return True if ownership is tracked per child, and False for an atomic field."""
+    return any(set(part) - {"."} for _, part in trees)
 
 
-def _below(held: _Held, value: object, token: str | int) -> _Held:
-    if not _divided(held):
-        return held
-    return [(holder, below) for holder, part in held if (below := _part(part, value, token)) is not None]
+def _descend(trees: _ManagerTrees, value: object, token: str | int) -> _ManagerTrees:
+    if not _is_granular(trees):
+        return trees
+    return [(holder, subtree) for holder, part in trees if (subtree := _find_subtree(part, value, token)) is not None]
 
 
-def _part(part: Mapping[str, Any], value: object, token: str | int) -> Mapping[str, Any] | None:
-    """What is held below a member (``f:``), or an item, which its keys (``k:``) or its value (``v:``) name."""
-    found: Mapping[str, Any] | None = None
+def _find_subtree(part: Mapping[str, Any], value: object, token: str | int) -> Mapping[str, Any] | None:
+    """Return the subtree for a member (``f:``) or for a list item identified by key (``k:``) or value (``v:``)."""
+    subtree: Mapping[str, Any] | None = None
     if isinstance(value, list) and str(token).isdigit() and int(token) < len(value):
         item = value[int(token)]
-        found = next((below for key, below in part.items() if _names(key, item)), None)
+        subtree = next((child for key, child in part.items() if _identifies_item(key, item)), None)
     elif isinstance(value, dict):
-        found = part.get(f"f:{token}")
-    return found
+        subtree = part.get(f"f:{token}")
+    return subtree
 
 
-def _names(key: str, item: object) -> bool:
+def _identifies_item(key: str, item: object) -> bool:
     if key.startswith("k:") and isinstance(item, dict):
         return all(item.get(name) == value for name, value in json.loads(key[2:]).items())
     return key.startswith("v:") and bool(json.loads(key[2:]) == item)
 
 
-def _mark(item: object, held: _Held) -> object:
-    """What tells an item from the others of its list."""
-    key = next((key for _, part in held for key in part if key.startswith("k:")), None)
+def _get_item_identity(item: object, trees: _ManagerTrees) -> object:
+    """Return a list item's merge key values, or the item itself if it has none."""
+    key = next((key for _, part in trees for key in part if key.startswith("k:")), None)
     if key is None or not isinstance(item, dict):
         return item
     return [item.get(name) for name in json.loads(key[2:])]

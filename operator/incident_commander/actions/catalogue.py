@@ -1,4 +1,4 @@
-"""The catalogue: what can be done at all. There is no way to add to it at run time."""
+"""The complete set of actions. It cannot be extended at run time."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""One container of a pod template (or of a Pod): where it stands, found by its name."""
+"""Container lookup by name in a pod template or Pod."""
 
 from __future__ import annotations
 
@@ -14,38 +14,40 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """``path`` leads to the container, which is ``body`` now."""
+    """A container's path within its object, with its name and current spec."""
 
     path: tuple[str | int, ...]
     name: str
     body: Mapping[str, object]
 
     def pointer(self, *more: str | int) -> str:
-        """The JSON Pointer of a field of the container."""
+        """Return the JSON Pointer of a field of the container."""
         return pointer(*self.path, *more)
 
 
 def find_container(target: Object, name: str) -> Place:
-    """The container of that name; without a name, the only regular one.
+    """Return the named container, or the only regular container if ``name`` is empty.
 
-    Raises ``Refusal``: ``MissingParameter`` (there are several), or ``NoSuchContainer``.
+    Raises ``Refusal`` (``MissingParameter`` or ``NoSuchContainer``).
     """
-    pod = fields.text(target, "kind") == "Pod"
-    base: tuple[str | int, ...] = ("spec",) if pod else ("spec", "template", "spec")
-    # Of a running pod, init containers cannot be changed any more.
-    lists = ("containers",) if pod else ("containers", "initContainers")
-    found = [
+    is_pod = fields.text(target, "kind") == "Pod"
+    base: tuple[str | int, ...] = ("spec",) if is_pod else ("spec", "template", "spec")
+    # A running pod's init containers cannot be changed.
+    lists = ("containers",) if is_pod else ("containers", "initContainers")
+    containers = [
         Place((*base, key, index), fields.text(container, "name"), container)
         for key in lists
         for index, container in enumerate(fields.items(target, *base, key))
     ]
-    names = ", ".join(p.name for p in found) or "none"
+    names = ", ".join(p.name for p in containers) or "none"
     if not name:
-        regular = [p for p in found if "containers" in p.path]
+        regular = [p for p in containers if "containers" in p.path]
         if len(regular) == 1:
             return regular[0]
-        raise Refusal("MissingParameter", f"{reference(target)} has the containers {names}: say which (container)")
-    place = next((p for p in found if p.name == name), None)
-    if place is None:
+        raise Refusal(
+            "MissingParameter", f"{reference(target)} has the containers {names}: set the container parameter"
+        )
+    match = next((p for p in containers if p.name == name), None)
+    if match is None:
         raise Refusal("NoSuchContainer", f"{reference(target)} has no container {name!r}; it has: {names}")
-    return place
+    return match

@@ -1,4 +1,4 @@
-"""CordonNode: no new pods on a node; those that are there stay."""
+"""CordonNode: mark a node unschedulable without moving its pods."""
 
 from __future__ import annotations
 
@@ -15,35 +15,38 @@ from incident_commander.ports import Object
 
 
 class CordonNode(Action):
-    """No parameters. Never cordons so many nodes that less than the healthy floor takes new pods."""
+    """No parameters. Refused if schedulable nodes would drop below the policy's ``minHealthyPercent``."""
 
     name = ActionName.CORDON_NODE
     kinds = frozenset({"Node"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses below the floor, which counts all nodes of the cluster."""
+        """Build the cordon step. The minimum is a percentage of all nodes in the cluster."""
         node = check(request)
-        values, left = cordon(request.situation, request.bounds)
-        return spell_out(request, values=values, risk=Risk.LOW, summary=f"cordon {reference(node)}: {left}")
+        values, remaining = cordon(request.situation, request.bounds)
+        return spell_out(request, values=values, risk=Risk.LOW, summary=f"cordon {reference(node)}: {remaining}")
 
 
 def cordon(situation: Situation, bounds: Bounds) -> tuple[dict[str, object], str]:
-    """The fields of a cordon, and what it leaves. Raises ``Refusal``: ``NothingToChange``, ``TooFewNodes``."""
+    """Return the field values of a cordon and a description of the remaining nodes.
+
+    Raises ``Refusal`` (``NothingToChange`` or ``TooFewNodes``).
+    """
     node = situation.target
     if fields.flag(node, "spec", "unschedulable"):
-        raise Refusal(Reason.NO_OP, f"{reference(node)} is cordoned already")
+        raise Refusal(Reason.NO_OP, f"{reference(node)} is already cordoned")
     nodes = related(situation, kinds.NODE)
-    left = [n for n in nodes if fields.name(n) != fields.name(node) and usable(n)]
+    remaining = [n for n in nodes if fields.name(n) != fields.name(node) and usable(n)]
     floor = max(1, -(-len(nodes) * bounds.min_healthy_percent // 100))
-    if len(left) < floor:
+    if len(remaining) < floor:
         raise Refusal(
             "TooFewNodes",
-            f"without {reference(node)}, {len(left)} of {len(nodes)} nodes would take new pods; at least {floor}"
-            f" must ({bounds.min_healthy_percent} %, spec.limits.minHealthyPercent)",
+            f"without {reference(node)}, {len(remaining)} of {len(nodes)} nodes would be schedulable; at least "
+            f"{floor} are required ({bounds.min_healthy_percent} %, spec.limits.minHealthyPercent)",
         )
-    return {pointer("spec", "unschedulable"): True}, f"{len(left)} of {len(nodes)} nodes still take new pods"
+    return {pointer("spec", "unschedulable"): True}, f"{len(remaining)} of {len(nodes)} nodes remain schedulable"
 
 
 def usable(node: Object) -> bool:
-    """Whether new pods can be scheduled there: ready and not cordoned."""
+    """Return True if the node is ready and not cordoned."""
     return fields.condition(node, "Ready").get("status") == "True" and not fields.flag(node, "spec", "unschedulable")

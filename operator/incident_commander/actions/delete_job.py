@@ -1,4 +1,4 @@
-"""DeleteJob: a Job that has failed, or that is stuck, out of the way."""
+"""DeleteJob: delete a failed or stuck Job."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
-_OF_THE_CONTROLLER = (
+_GENERATED_LABELS = (
     "controller-uid",
     "job-name",
     "batch.kubernetes.io/controller-uid",
@@ -26,20 +26,20 @@ _STUCK_AFTER = timedelta(minutes=10)
 
 
 class DeleteJob(Action):
-    """No parameters. Its pods, and with them their logs, are deleted, too. Stuck: no ready pod for ten minutes.
+    """No parameters. Also deletes the Job's pods and their logs. A Job with no ready pod after ten minutes is stuck.
 
-    The undo makes the Job again as it was, but suspended: it would start from its beginning, and whether that does
-    harm is for its owners to say. Medium risk for that, and because nobody can read the old pods' logs any more.
+    The undo recreates the Job suspended, because it would start from the beginning and only its owners know whether
+    that is safe. Medium risk for that reason, and because the logs are lost.
     """
 
     name = ActionName.DELETE_JOB
     kinds = frozenset({"Job"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses Jobs that are complete, suspended, or have a pod that works."""
+        """Build the delete step. Refuse a Job that is complete, suspended or has a ready pod."""
         job = check(request)
-        state = _state(job, request.issued_at)
-        again = _again(job, mark_of(request))
+        state = _require_failed_or_stuck(job, request.issued_at)
+        replacement = _build_suspended_copy(job, mark_of(request))
         return written(
             request,
             Verb.DELETE,
@@ -48,37 +48,40 @@ class DeleteJob(Action):
             undo=Undo(
                 possible=True,
                 reason="it is made again, suspended: resuming it starts it from its beginning",
-                operations=[make(again)],
+                operations=[make(replacement)],
             ),
             risk=Risk.MEDIUM,
             summary=f"delete {reference(job)} ({state}) with its pods and their logs",
         )
 
 
-def _state(job: Object, now: datetime) -> str:
-    """Why it may go. Raises ``Refusal``: ``JobComplete``, ``JobSuspended``, ``JobWorking`` or ``JobStarting``."""
+def _require_failed_or_stuck(job: Object, now: datetime) -> str:
+    """Describe why the Job can be deleted.
+
+    Raises ``Refusal`` (``JobComplete``, ``JobSuspended``, ``JobWorking`` or ``JobStarting``).
+    """
     if fields.condition(job, "Failed").get("status") == "True":
         return f"failed: {fields.text(fields.condition(job, 'Failed'), 'reason') or 'no reason given'}"
     if fields.condition(job, "Complete").get("status") == "True":
-        raise Refusal("JobComplete", f"{reference(job)} has completed; it is in nobody's way")
+        raise Refusal("JobComplete", f"{reference(job)} has completed and blocks nothing")
     if fields.flag(job, "spec", "suspend"):
-        raise Refusal("JobSuspended", f"{reference(job)} was suspended by somebody; it is left alone")
+        raise Refusal("JobSuspended", f"{reference(job)} is suspended; suspended Jobs are not deleted")
     ready = fields.integer(job, "status", "ready") or 0
     if ready:
-        raise Refusal("JobWorking", f"{reference(job)} has {ready} ready pods: it works, perhaps slowly")
+        raise Refusal("JobWorking", f"{reference(job)} has {ready} ready pods: it is still running")
     started = fields.moment(job, "status", "startTime")
     if started is None or now - started < _STUCK_AFTER:
         raise Refusal("JobStarting", f"{reference(job)} is younger than {_STUCK_AFTER}; it may still be starting")
     return "stuck: none of its pods is ready"
 
 
-def _again(job: Object, mark: str) -> Object:
-    made = marked(sanitized(job), mark)
-    made["spec"]["suspend"] = True
+def _build_suspended_copy(job: Object, mark: str) -> Object:
+    replacement = marked(sanitized(job), mark)
+    replacement["spec"]["suspend"] = True
     if not fields.flag(job, "spec", "manualSelector"):
-        made["spec"].pop("selector", None)
-        for meta in (made["metadata"], fields.mapping(made, "spec", "template", "metadata")):
+        replacement["spec"].pop("selector", None)
+        for meta in (replacement["metadata"], fields.mapping(replacement, "spec", "template", "metadata")):
             labels = meta.get("labels") or {}
-            for key in _OF_THE_CONTROLLER:
+            for key in _GENERATED_LABELS:
                 labels.pop(key, None)
-    return made
+    return replacement

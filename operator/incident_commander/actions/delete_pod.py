@@ -1,4 +1,4 @@
-"""DeletePod: the controller makes a new pod, perhaps elsewhere."""
+"""DeletePod: delete a pod so that its controller replaces it."""
 
 from __future__ import annotations
 
@@ -12,19 +12,19 @@ from incident_commander.evidence.evidence import reference
 
 
 class DeletePod(Action):
-    """No parameters. Only for pods that a controller replaces; a deleted pod itself cannot come back.
+    """No parameters. Only for pods that a controller replaces. Cannot be undone.
 
-    Medium risk for that, whatever other pods do just now: the step must not change while they come and go.
+    Always medium risk, so that the step does not change with the state of other pods.
     """
 
     name = ActionName.DELETE_POD
     kinds = frozenset({"Pod"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses pods without a controller, and static (mirror) pods."""
+        """Build the delete step. Refuse static pods and pods without a controller."""
         owner = replaceable(request)
         pod = request.situation.target
         siblings = related(request.situation, kinds.POD)
         others = [p for p in siblings if fields.name(p) != fields.name(pod) and pods.ready(p)]
-        told = f"delete {reference(pod)}; {owner.kind} {owner.name} makes a new one"
-        return replaced(request, Verb.DELETE, owner, f"{told} ({len(others)} other pods of it are ready)")
+        summary = f"delete {reference(pod)}; {owner.kind} {owner.name} replaces it"
+        return replaced(request, Verb.DELETE, owner, f"{summary} ({len(others)} other pods are ready)")

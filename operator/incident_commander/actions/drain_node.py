@@ -1,4 +1,4 @@
-"""DrainNode: no new pods on a node, and those that can go are evicted, one step each."""
+"""DrainNode: cordon a node and evict its pods, one step per pod."""
 
 from __future__ import annotations
 
@@ -17,40 +17,40 @@ from incident_commander.evidence.owners import controller
 from incident_commander.ports import Object
 
 MAX_PODS = 24
-"""Pods that one plan evicts: each is a step with guards of its own, and a plan has to fit into an annotation."""
+"""The most pods per plan. Each is a separately guarded step, and the plan must fit in an annotation."""
 
 
 class DrainNode(Action):
-    """No parameters. This step cordons; an EvictPod step follows for each pod that can go, at most 24.
+    """No parameters. Cordons the node, then adds an EvictPod step for each evictable pod, up to 24.
 
-    So every pod is judged by its own namespace's opt-in and policy, by the healthy floor and by its
-    PodDisruptionBudgets, and a crash in between finds each pod evicted or not. Where one pod is not opted in, or its
-    policy lacks EvictPod, nothing is begun. The drain waits up to five minutes for budgets, and counts as one action in
-    the policy's limits. Undone is the cordon only: pods that were moved stay where they are.
+    Each eviction is checked against its namespace's opt-in and policy, ``minHealthyPercent`` and PodDisruptionBudgets,
+    so the drain can resume after a crash. It does not start if any pod is not opted in or its policy lacks EvictPod. It
+    waits up to five minutes for budgets and counts as one action in the policy's limits. The undo only uncordons the
+    node.
     """
 
     name = ActionName.DRAIN_NODE
     kinds = frozenset({"Node"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses as CordonNode does. The step does not change while pods come and go."""
+        """Build the cordon step, with the same checks as CordonNode. It does not depend on the node's pods."""
         node = check(request)
-        values, left = cordon(request.situation, request.bounds)
+        values, remaining = cordon(request.situation, request.bounds)
         return spell_out(
             request,
             values=values,
             risk=Risk.MEDIUM,
-            summary=f"cordon {reference(node)} ({left}), then evict its pods as their disruption budgets allow",
+            summary=f"cordon {reference(node)} ({remaining}), then evict its pods as their disruption budgets allow",
         )
 
 
 def pods_to_evict(situation: Situation) -> Sequence[Object]:
-    """The pods of a node that a drain moves, by namespace and name: none of DaemonSets, kubelets, or that have ended.
+    """Return the pods to evict, sorted, excluding DaemonSet, static, finished and terminating pods.
 
-    Raises ``Refusal``: ``UnmanagedPod`` (nothing would bring it back), ``NothingToEvict``, or ``TooManyPods``.
+    Raises ``Refusal`` (``UnmanagedPod``, ``NothingToEvict`` or ``TooManyPods``).
     """
     node = situation.target
-    found = []
+    evictable = []
     for pod in related(situation, kinds.POD):
         owner = controller(pod)
         if static(pod, owner) or pods.finished(pod) or pods.terminating(pod):
@@ -58,15 +58,16 @@ def pods_to_evict(situation: Situation) -> Sequence[Object]:
         if owner is None:
             raise Refusal(
                 "UnmanagedPod",
-                f"{reference(pod)} on {reference(node)} has no controller: nothing would bring it back",
+                f"{reference(pod)} on {reference(node)} has no controller to recreate it",
             )
         if owner.kind != "DaemonSet":
-            found.append(pod)
-    if not found:
+            evictable.append(pod)
+    if not evictable:
         raise Refusal("NothingToEvict", f"{reference(node)} has no pod that a drain would move: use CordonNode")
-    if len(found) > MAX_PODS:
+    if len(evictable) > MAX_PODS:
         raise Refusal(
             "TooManyPods",
-            f"{reference(node)} has {len(found)} pods to evict; one plan moves at most {MAX_PODS}. Drain it by hand",
+            f"{reference(node)} has {len(evictable)} pods to evict; one plan moves at most {MAX_PODS}. Drain it "
+            "manually",
         )
-    return sorted(found, key=lambda pod: (fields.namespace(pod), fields.name(pod)))
+    return sorted(evictable, key=lambda pod: (fields.namespace(pod), fields.name(pod)))

@@ -1,4 +1,4 @@
-"""What an object was before somebody edited it, and who did."""
+"""An object's state before its last edit, and that edit's author."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ from incident_commander.evidence.trim import applied
 from incident_commander.ports import Object, Version
 
 RECENT = timedelta(hours=24)
-"""What has stood for longer is how people want it."""
+"""Older edits are assumed to be intentional."""
 STOOD = timedelta(minutes=10)
-"""What stood for less may itself have been a try, or what broke."""
+"""A value in place for less time may itself have been an experiment or the fault."""
 MAX_JOURNAL_DELAY = timedelta(seconds=40)
 """On a busy cluster the journals store changes every 30 seconds, and readers cache them for five."""
 
@@ -88,33 +88,41 @@ def _was_stable(versions: Sequence[Version], parts: Sequence[object]) -> bool:
 
 
 def remembered(situation: Situation, part: Callable[[Object], object]) -> Object:
-    """The object before the last change, as the journals tell it. ``part``: what of it counts as changed.
+    """Return the object before its last change, from the journals. ``part`` selects the fields to compare.
 
-    Raises ``Refusal``: ``NothingRemembered``, ``NotKeptWhole``, ``ChangedByOthers``.
+    Raises ``Refusal`` (``NothingRemembered``, ``NotKeptWhole`` or ``ChangedByOthers``).
     """
     target, versions = situation.target, situation.versions
-    told = f"{reference(target)} does not tell itself what it was, and"
+    prefix = f"the previous state of {reference(target)} is unknown:"
     if versions is None:
-        raise Refusal("NothingRemembered", f"{told} no journal of changes can be read")
+        raise Refusal("NothingRemembered", f"{prefix} no change journal can be read")
     uids = {fields.text(target, "metadata", "uid"), *(version.uid for version in versions[:2])}
     if len(versions) < 2 or len(uids) > 1:
-        raise Refusal("NothingRemembered", f"{told} the journals of changes do not tell it alike")
-    now, before = versions[:2]
-    if now.content is None or before.content is None or now.redacted or before.redacted:
-        raise Refusal("NotKeptWhole", f"{told} it is too large, or holds secrets, so that no journal keeps it whole")
+        raise Refusal("NothingRemembered", f"{prefix} the change journals lack it or disagree")
+    latest, before = versions[:2]
+    if latest.content is None or before.content is None or latest.redacted or before.redacted:
+        raise Refusal(
+            "NotKeptWhole",
+            f"{prefix} it is too large or contains secrets, so the change journals do not store it in full",
+        )
     parts = [part(version.content or {}) for version in versions]
-    if now.content != content(now.kind, target) or not _was_stable(versions, parts) or parts[0] in parts[2:]:
-        raise Refusal("ChangedByOthers", f"{reference(target)} was changed more than once: it is left alone")
+    if latest.content != content(latest.kind, target) or not _was_stable(versions, parts) or parts[0] in parts[2:]:
+        raise Refusal("ChangedByOthers", f"{reference(target)} was changed more than once; revert it manually")
     return before.content
 
 
 def last_edit(target: Object, changed: Iterable[str], now: datetime) -> tuple[Holder, datetime]:
-    """The one edit that changed these fields. Raises ``Refusal``: ``ChangedByOthers``, ``ChangedLongAgo``."""
+    """Return the manager and time of the single edit that changed these fields.
+
+    Raises ``Refusal`` (``ChangedByOthers`` or ``ChangedLongAgo``).
+    """
     newest = next(iter(editors(target)), None)
     _, writer = last_writer(target, [path for path in changed if read(target, path) is not ABSENT])
     if newest is None or (writer is not None and writer != newest):
-        raise Refusal("ChangedByOthers", f"{reference(target)} was changed again since: it is left alone")
+        raise Refusal("ChangedByOthers", f"{reference(target)} was changed again after the edit; revert it manually")
     at = fields.parse_moment(newest.time)
     if at is None or now - at > RECENT:
-        raise Refusal("ChangedLongAgo", f"{reference(target)} is as it is since {newest}: it is left alone")
+        raise Refusal(
+            "ChangedLongAgo", f"{reference(target)} was last changed by {newest}, too long ago to revert automatically"
+        )
     return newest, at

@@ -1,4 +1,4 @@
-"""Escalate: nothing is written; people are asked."""
+"""Escalate: notify on-call without changing anything."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from incident_commander.evidence.evidence import reference
 
 
 class Escalate(Action):
-    """Parameter ``message``: what people need to know and where to look. Any kind of target."""
+    """Parameter ``message``: what on-call needs to know and where to look. Accepts any kind of target."""
 
     name = ActionName.ESCALATE
     takes = Parameters(optional=("message",))
@@ -20,19 +20,19 @@ class Escalate(Action):
     on_any_kind = True
 
     def step(self, request: StepRequest) -> Step:
-        """Never refuses for the target's state, and does not go stale with it."""
-        check(replace(request, situation=Situation(target=_timeless(request.situation))))
+        """Build a step that writes nothing and stays valid whatever the target's state."""
+        check(replace(request, situation=Situation(target=_strip_deletion_timestamp(request.situation))))
         target = request.situation.target
         step = written(
             request,
             Verb.NONE,
             undo=Undo(possible=False, reason="nothing is written"),
             risk=Risk.LOW,
-            summary=request.parameters.get("message", f"ask people to look at {reference(target)}"),
+            summary=request.parameters.get("message", f"ask on-call to investigate {reference(target)}"),
         )
         return step.model_copy(update={"target": step.target.model_copy(update={"generation": None})})
 
 
-def _timeless(situation: Situation) -> dict[str, object]:
+def _strip_deletion_timestamp(situation: Situation) -> dict[str, object]:
     meta = situation.target.get("metadata", {})
     return {**situation.target, "metadata": {k: v for k, v in meta.items() if k != "deletionTimestamp"}}

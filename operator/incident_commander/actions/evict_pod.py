@@ -1,4 +1,4 @@
-"""EvictPod: as DeletePod, but through the Eviction API, which asks every PodDisruptionBudget."""
+"""EvictPod: remove a pod through the Eviction API, which respects PodDisruptionBudgets."""
 
 from __future__ import annotations
 
@@ -13,34 +13,34 @@ from incident_commander.ports import Object
 
 
 class EvictPod(Action):
-    """No parameters. Only for pods that a controller replaces, and whose node-local data the policy lets go.
+    """No parameters. Only for pods that a controller replaces and whose emptyDir data the policy allows deleting.
 
-    Medium risk: the old pod cannot come back, whatever its controller does. The API server refuses it (429) when
-    a PodDisruptionBudget is spent; that is an answer, not a failure to be tried against.
+    Medium risk, because it cannot be undone. If a PodDisruptionBudget is exhausted, the API server responds with 429,
+    which is treated as a refusal rather than a transient error.
     """
 
     name = ActionName.EVICT_POD
     kinds = frozenset({"Pod"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses pods without a controller, static pods, DaemonSets' pods and local data."""
+        """Build the eviction step. Refuse unmanaged, static and DaemonSet pods, and pods with local data."""
         owner = replaceable(request)
         pod = request.situation.target
         require_evictable(pod, owner, request.bounds)
-        told = f"evict {reference(pod)}, if its disruption budgets allow it; {owner.kind} {owner.name} makes a new one"
-        return replaced(request, Verb.EVICT, owner, told)
+        summary = f"evict {reference(pod)}, if its disruption budgets allow it; {owner.kind} {owner.name} replaces it"
+        return replaced(request, Verb.EVICT, owner, summary)
 
 
 def require_evictable(pod: Object, owner: Owner, bounds: Bounds) -> None:
-    """Raises ``Refusal``: ``DaemonSetPod``, or ``LocalData``."""
+    """Raise ``Refusal`` (``DaemonSetPod`` or ``LocalData``) if the pod must not be evicted."""
     if owner.kind == "DaemonSet":
         raise Refusal(
-            "DaemonSetPod", f"{reference(pod)} belongs to DaemonSet {owner.name}, which makes it anew on the same node"
+            "DaemonSetPod", f"{reference(pod)} belongs to DaemonSet {owner.name}, which recreates it on the same node"
         )
     volume = next((v for v in fields.items(pod, "spec", "volumes") if "emptyDir" in v), None)
     if volume is not None and not bounds.delete_empty_dir_data:
         raise Refusal(
             "LocalData",
             f"{reference(pod)} keeps data in the emptyDir volume {fields.text(volume, 'name')}, which would be lost;"
-            " set spec.limits.deleteEmptyDirData in the policy where that does no harm",
+            " set spec.limits.deleteEmptyDirData in the policy if that is safe",
         )

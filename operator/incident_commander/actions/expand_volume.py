@@ -1,4 +1,4 @@
-"""ExpandVolume: a larger claim. The storage driver grows the volume; it can never shrink again."""
+"""ExpandVolume: increase a PersistentVolumeClaim's size. Volumes cannot shrink."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ _GIB = 1024**3
 
 
 class ExpandVolume(Action):
-    """Parameter ``percent``: by how much the claim grows, rounded up to a whole GiB.
+    """Parameter ``percent``: the size increase. The result is rounded up to a whole GiB.
 
-    Medium risk although it cannot be undone: no pod is interrupted and nothing is lost, but the storage is paid for
-    from then on. So a policy has to name the largest size (``spec.limits.maxVolume``); there is no default.
+    Medium risk although it cannot be undone: no pod is interrupted and no data is lost, but the cost is permanent. The
+    policy must therefore set ``spec.limits.maxVolume``, which has no default.
     """
 
     name = ActionName.EXPAND_VOLUME
@@ -30,69 +30,69 @@ class ExpandVolume(Action):
     kinds = frozenset({"PersistentVolumeClaim"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses claims that are not bound, still growing, or of a class that cannot grow."""
+        """Build the expansion step. Refuse a claim that is unbound, still resizing or not expandable."""
         claim = check(request)
         percent = whole_number(request, "percent")
         if not 1 <= percent <= 100:
-            raise Refusal("BadParameter", f"ExpandVolume: percent is {percent}; write 1 to 100")
-        _require_growable(claim, request.situation)
-        now = fields.quantity(claim, "spec", "resources", "requests", "storage")
-        if now is None:
-            raise Refusal("NotObserved", f"{reference(claim)} does not say how large it is")
-        wanted = _grown(now, percent)
-        _require_within(request.bounds.max_volume, wanted, claim)
+            raise Refusal("BadParameter", f"ExpandVolume: percent is {percent}; it must be 1 to 100")
+        _require_expandable(claim, request.situation)
+        size = fields.quantity(claim, "spec", "resources", "requests", "storage")
+        if size is None:
+            raise Refusal("NotObserved", f"{reference(claim)} has no storage request")
+        new_size = _compute_new_size(size, percent)
+        _require_within_limit(request.bounds.max_volume, new_size, claim)
         old = fields.text(claim, "spec", "resources", "requests", "storage")
         step = spell_out(
             request,
-            values={pointer("spec", "resources", "requests", "storage"): format_memory(wanted)},
+            values={pointer("spec", "resources", "requests", "storage"): format_memory(new_size)},
             risk=Risk.MEDIUM,
-            summary=f"grow {reference(claim)} from {old} to {format_memory(wanted)}; it can never shrink again",
+            summary=f"grow {reference(claim)} from {old} to {format_memory(new_size)}; it can never shrink again",
         )
         return step.model_copy(
             update={"undo": Undo(possible=False, reason="a volume never shrinks: a smaller claim is refused")}
         )
 
 
-def _grown(now: Decimal, percent: int) -> int:
-    """Bytes, a whole number of GiB."""
-    return int((now * (100 + percent) / 100 / _GIB).to_integral_value(ROUND_CEILING)) * _GIB
+def _compute_new_size(size: Decimal, percent: int) -> int:
+    """Return the increased size in bytes, rounded up to a whole GiB."""
+    return int((size * (100 + percent) / 100 / _GIB).to_integral_value(ROUND_CEILING)) * _GIB
 
 
-def _require_growable(claim: Object, situation: Situation) -> None:
+def _require_expandable(claim: Object, situation: Situation) -> None:
     phase = fields.text(claim, "status", "phase")
     if phase != "Bound":
         raise Refusal("ClaimNotBound", f"{reference(claim)} is {phase or 'in no phase'}; only a bound claim can grow")
-    asked = fields.quantity(claim, "spec", "resources", "requests", "storage")
-    has = fields.quantity(claim, "status", "capacity", "storage")
-    if asked is not None and has is not None and has < asked:
+    requested = fields.quantity(claim, "spec", "resources", "requests", "storage")
+    capacity = fields.quantity(claim, "status", "capacity", "storage")
+    if requested is not None and capacity is not None and capacity < requested:
         raise Refusal(
             "StillGrowing",
-            f"{reference(claim)} asks for {fields.text(claim, 'spec', 'resources', 'requests', 'storage')} and has"
+            f"{reference(claim)} requests {fields.text(claim, 'spec', 'resources', 'requests', 'storage')} and has"
             f" {fields.text(claim, 'status', 'capacity', 'storage')}: an earlier expansion is not finished",
         )
     name = fields.text(claim, "spec", "storageClassName")
-    found = next((c for c in related(situation, kinds.STORAGE_CLASS) if fields.name(c) == name), None)
-    if not name or found is None:
+    storage_class = next((c for c in related(situation, kinds.STORAGE_CLASS) if fields.name(c) == name), None)
+    if not name or storage_class is None:
         raise Refusal("NoStorageClass", f"{reference(claim)} has no StorageClass that could grow it ({name or 'none'})")
-    if fields.flag(found, "allowVolumeExpansion") is not True:
+    if fields.flag(storage_class, "allowVolumeExpansion") is not True:
         raise Refusal(
             "NotExpandable", f"StorageClass {name} of {reference(claim)} allows no expansion (allowVolumeExpansion)"
         )
 
 
-def _require_within(most: str, wanted: int, claim: Object) -> None:
-    if not most:
+def _require_within_limit(max_volume: str, new_size: int, claim: Object) -> None:
+    if not max_volume:
         raise Refusal(
             "NoBound",
-            f"{reference(claim)} may only grow where a policy says how far: set spec.limits.maxVolume, such as 100Gi",
+            f"{reference(claim)} cannot be expanded without a size limit: set spec.limits.maxVolume, such as 100Gi",
         )
     try:
-        bound = parse_quantity(most)
+        bound = parse_quantity(max_volume)
     except ValueError as error:
-        raise Refusal("BadBound", f"the policy's bound for volumes cannot be read: {error}") from error
-    if wanted > bound:
+        raise Refusal("BadBound", f"the policy's spec.limits.maxVolume is invalid: {error}") from error
+    if new_size > bound:
         raise Refusal(
             "AboveBound",
-            f"{format_memory(wanted)} for {reference(claim)} is more than the policy allows ({most},"
+            f"{format_memory(new_size)} for {reference(claim)} is more than the policy allows ({max_volume},"
             " spec.limits.maxVolume)",
         )

@@ -1,4 +1,4 @@
-"""Fields of objects by JSON Pointer (RFC 6901): read them, change them, remember what stood there."""
+"""Reading, changing and recording object fields by JSON Pointer (RFC 6901)."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ MAX_VALUE = 32_768
 
 
 class Absent(enum.Enum):
-    """Tells a field that is not there from one that is null."""
+    """A sentinel that distinguishes a missing field from a null one."""
 
     ABSENT = "absent"
 
@@ -32,33 +32,30 @@ ABSENT: Final = Absent.ABSENT
 
 
 def pointer(*tokens: str | int) -> str:
-    """The JSON Pointer of that path."""
+    """Build a JSON Pointer from path tokens."""
     return "".join("/" + jsonpointer.escape(str(token)) for token in tokens)
 
 
 def parent(path: str) -> str:
-    """The pointer one level up."""
+    """Return the pointer one level up."""
     return path.rsplit("/", 1)[0]
 
 
 def read(obj: object, path: str) -> object:
-    """What stands at the path, or ``ABSENT``."""
+    """Return the value at the path, or ``ABSENT``."""
     return jsonpointer.resolve_pointer(obj, path, ABSENT)
 
 
 def field_value(obj: Object, path: str) -> FieldValue:
-    """The field as a pre-image records it.
-
-    Raises ``Refusal`` (``FieldTooLarge``) when it does not fit into a plan.
-    """
-    found = read(obj, path)
-    return FieldValue(path=path, value=None if found is ABSENT else encode(found, path))
+    """Record a field for a pre-image. Raises ``Refusal`` (``FieldTooLarge``) if it does not fit in a plan."""
+    value = read(obj, path)
+    return FieldValue(path=path, value=None if value is ABSENT else encode(value, path))
 
 
 def encode(value: object, path: str) -> str:
-    """Canonical JSON text of a value for a plan.
+    """Encode a value as canonical JSON for a plan.
 
-    Raises ``Refusal``: ``FieldTooLarge``, or ``FieldNotRepresentable`` (a float has no canonical form).
+    Raises ``Refusal``: ``FieldTooLarge``, or ``FieldNotRepresentable`` for a float, which has no canonical form.
     """
     try:
         text = canonical_text(value)
@@ -67,24 +64,24 @@ def encode(value: object, path: str) -> str:
     if len(text) > MAX_VALUE:
         raise Refusal(
             "FieldTooLarge",
-            f"{path} is {len(text)} characters long; a plan records at most {MAX_VALUE}, so change it by hand",
+            f"{path} is {len(text)} characters long; a plan records at most {MAX_VALUE}, so change it manually",
         )
     return text
 
 
 def decode(text: str | None) -> object:
-    """The value of a recorded field; None (no text) is ``ABSENT``."""
+    """Decode a recorded field. None decodes to ``ABSENT``."""
     return ABSENT if text is None else json.loads(text)
 
 
 def stands(obj: object, recorded: FieldValue | Operation) -> bool:
-    """Whether the field is as it was recorded, or as the operation leaves it."""
+    """Return True if the object's field has the recorded value, or the value that the operation writes."""
     return same(recorded.path, read(obj, recorded.path), decode(recorded.value))
 
 
 @dataclass(frozen=True, slots=True)
 class Changes:
-    """Operations on disjoint paths, what stood at these paths, and the operations that restore it."""
+    """Operations on disjoint paths, the previous values, and the operations that restore them."""
 
     operations: list[Operation]
     pre_image: list[FieldValue]
@@ -92,34 +89,35 @@ class Changes:
 
 
 def changes(obj: Object, values: Mapping[str, object]) -> Changes:
-    """What to do so that each path holds its value, or is gone where the value is ``ABSENT``.
+    """Compute the operations that set each path to its value, or remove it if the value is ``ABSENT``.
 
-    A parent that does not exist is added together with its child. Paths that already hold their value are
-    left out. Raises ``Refusal`` as ``encode`` does.
+    Missing parents are added with their children, and unchanged paths are skipped. Raises ``Refusal`` like ``encode``.
     """
-    wanted: dict[str, object] = {}
+    updates: dict[str, object] = {}
     for path, value in values.items():
         if same(path, read(obj, path), value):
             continue
-        at = path
-        while value is not ABSENT and parent(at) and read(obj, parent(at)) in (ABSENT, None):
-            at = parent(at)
-        if at == path:
-            wanted[path] = value
+        root = path
+        while value is not ABSENT and parent(root) and read(obj, parent(root)) in (ABSENT, None):
+            root = parent(root)
+        if root == path:
+            updates[path] = value
             continue
-        _plant(wanted.setdefault(at, {}), path[len(at) :], value)
-    pre_image = [field_value(obj, path) for path in wanted]
-    operations = [_operation(path, value, old) for (path, value), old in zip(wanted.items(), pre_image, strict=True)]
+        _set_nested(updates.setdefault(root, {}), path[len(root) :], value)
+    pre_image = [field_value(obj, path) for path in updates]
+    operations = [
+        _build_operation(path, value, old) for (path, value), old in zip(updates.items(), pre_image, strict=True)
+    ]
     return Changes(operations, pre_image, undo_operations(operations, pre_image))
 
 
-def _operation(path: str, value: object, old: FieldValue) -> Operation:
+def _build_operation(path: str, value: object, old: FieldValue) -> Operation:
     if value is ABSENT:
         return Operation(op=Op.REMOVE, path=path)
     return Operation(op=Op.ADD if old.value is None else Op.REPLACE, path=path, value=encode(value, path))
 
 
-def _plant(branch: object, path: str, value: object) -> None:
+def _set_nested(branch: object, path: str, value: object) -> None:
     tokens = [jsonpointer.unescape(t) for t in path.split("/")[1:]]
     for token in tokens[:-1]:
         if not isinstance(branch, dict):
@@ -131,7 +129,7 @@ def _plant(branch: object, path: str, value: object) -> None:
 
 
 def undo_operations(operations: Sequence[Operation], pre_image: Sequence[FieldValue]) -> list[Operation]:
-    """Operations that bring the pre-image of each written path back."""
+    """Return the operations that restore the pre-image of each written path."""
     before = {field.path: field.value for field in pre_image}
     undo = []
     for operation in reversed(operations):
@@ -145,29 +143,29 @@ def undo_operations(operations: Sequence[Operation], pre_image: Sequence[FieldVa
 
 
 def same(path: str, one: object, other: object) -> bool:
-    """Whether two values of that field mean the same to the API server.
+    """Return True if the API server treats two values of the field as equal.
 
-    Null members mean absent (a pod template's ``creationTimestamp``), and quantities below ``resources``
-    are compared as numbers: the API server stores ``1000m`` as ``1``.
+    Null members equal absent ones (such as a pod template's ``creationTimestamp``). Quantities under ``resources`` are
+    compared numerically, because the API server stores ``1000m`` as ``1``.
     """
-    return _same(one, other, quantities="/resources" in path)
+    return _are_equivalent(one, other, quantities="/resources" in path)
 
 
-def _same(one: object, other: object, *, quantities: bool) -> bool:
-    for reference, text in ((one, other), (other, one)):
+def _are_equivalent(left: object, right: object, *, quantities: bool) -> bool:
+    for reference, text in ((left, right), (right, left)):
         if isinstance(text, str) and withheld.is_reference(reference):
             return withheld.matches(reference, text)
-    if isinstance(one, Mapping) and isinstance(other, Mapping):
-        keys = {k for k, v in one.items() if v is not None} | {k for k, v in other.items() if v is not None}
-        return all(_same(one.get(k), other.get(k), quantities=quantities or k == "resources") for k in keys)
-    if isinstance(one, list) and isinstance(other, list):
-        return len(one) == len(other) and all(
-            _same(a, b, quantities=quantities) for a, b in zip(one, other, strict=True)
+    if isinstance(left, Mapping) and isinstance(right, Mapping):
+        keys = {k for k, v in left.items() if v is not None} | {k for k, v in right.items() if v is not None}
+        return all(_are_equivalent(left.get(k), right.get(k), quantities=quantities or k == "resources") for k in keys)
+    if isinstance(left, list) and isinstance(right, list):
+        return len(left) == len(right) and all(
+            _are_equivalent(a, b, quantities=quantities) for a, b in zip(left, right, strict=True)
         )
-    if quantities and isinstance(one, str) and isinstance(other, str):
+    if quantities and isinstance(left, str) and isinstance(right, str):
         try:
-            return parse_quantity(one) == parse_quantity(other)
+            return parse_quantity(left) == parse_quantity(right)
         except ValueError:
-            return one == other
+            return left == right
     # True equals 1 in Python, not in JSON.
-    return type(one) is type(other) and one == other
+    return type(left) is type(right) and left == right

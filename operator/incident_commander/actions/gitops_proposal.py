@@ -1,4 +1,4 @@
-"""GitOpsProposal: another action's change of what a GitOps controller keeps, for people to make in git."""
+"""GitOpsProposal: propose another action's change to a GitOps-managed object, to be made in git."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from incident_commander.evidence.evidence import reference
 
 
 class GitOpsProposal(Action):
-    """Parameter ``action``, and the parameters of that action. Planned by itself for what a GitOps controller keeps.
+    """Parameter ``action``, plus that action's parameters. Planned automatically for GitOps-managed objects.
 
-    The step carries the operations that the action would write, and the verb None. The proposal is the plan in the
-    Incident's status: it needs no object of its own, nobody has to clean it up, and it is signed with the plan.
-    ``kubectl incident show`` prints it as a diff, ``kubectl incident proposal`` as a patch for the repository.
+    The step has the operations that the action would write, with the verb None. The proposal is the signed plan in the
+    Incident's status, so there is no separate object to clean up. ``kubectl incident show`` prints it as a diff, and
+    ``kubectl incident proposal`` as a patch for the repository.
     """
 
     name = ActionName.GITOPS_PROPOSAL
@@ -31,7 +31,10 @@ class GitOpsProposal(Action):
         self.kinds: frozenset[str] = frozenset().union(*(action.kinds for action in self._actions.values()))
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses what nobody would revert: that is for the action itself."""
+        """Build the proposal step.
+
+        Refuse a target that can be patched directly because no controller would revert it.
+        """
         check(replace(request, parameters={}))
         name = required(request, "action")
         action = self._actions.get(name)
@@ -42,7 +45,8 @@ class GitOpsProposal(Action):
         _, owner = find_declared_owner(request.situation.target, request.situation.related)
         if not owner.reverts:
             raise Refusal(
-                "NotReverted", f"nobody keeps {reference(request.situation.target)} as it is: use {name} itself"
+                "NotReverted",
+                f"no controller would revert a change to {reference(request.situation.target)}: use {name} directly",
             )
         return step.model_copy(
             update={

@@ -47,10 +47,10 @@ def prepare_handover(current: Object, *, restores: bool) -> JSONPatch:
     for index, entry in enumerate(entries):
         if not _is_owner(entry) or not fields.mapping(entry, "fieldsV1"):
             continue
-        own = owned_paths(entry) | _pending_paths(entry, _OWN)
-        pending = {_OWN: encode_paths(own)}
+        owned = owned_paths(entry) | _pending_paths(entry, _OWN)
+        pending = {_OWN: encode_paths(owned)}
         if restores:
-            foreign = released_paths(entries).union(*map(owned_paths, entries)) - own
+            foreign = released_paths(entries).union(*map(owned_paths, entries)) - owned
             pending |= {_RESTORES: {}, _FOREIGN: encode_paths(foreign)}
         patch.append({"op": "add", "path": _MANAGED_FIELDS + pointer(index, "fieldsV1", PENDING), "value": pending})
     return patch
@@ -63,14 +63,14 @@ def handover_patch(current: Object, *, recreated: bool = False) -> JSONPatch:
     """
     entries = fields.items(current, "metadata", "managedFields")
     owners = [entry for entry in entries if _is_owner(entry)]
-    held = executor_paths(current)
+    executor_owned = executor_paths(current)
     pending = any(PENDING in fields.mapping(owner, "fieldsV1") for owner in owners)
     client_side = any(fields.text(entry, "manager") in _CLIENT_SIDE_APPLIERS for entry in entries)
-    if not pending and not (held and (owners or client_side or recreated)):
+    if not pending and not (executor_owned and (owners or client_side or recreated)):
         return []
-    exclusive = held.difference(*(owned_paths(entry) for entry in entries if not is_executor(entry)))
+    exclusive = executor_owned.difference(*(owned_paths(entry) for entry in entries if not is_executor(entry)))
     released = exclusive | released_paths(entries)
-    claims = [_claim(owner, exclusive) for owner in owners]
+    claims = [_select_claimed_paths(owner, exclusive) for owner in owners]
     updated = []
     for entry in entries:
         tree = fields.mapping(entry, "fieldsV1")
@@ -103,19 +103,19 @@ def _pending_paths(entry: Object, part: str) -> set[FieldPath]:
     return decode_paths(fields.mapping(entry, "fieldsV1", PENDING, part))
 
 
-def _claim(owner: Object, written: set[FieldPath]) -> set[FieldPath]:
+def _select_claimed_paths(owner: Object, written: set[FieldPath]) -> set[FieldPath]:
     """Select the written fields that were this owner's, and restored fields inside a structure that it manages."""
-    own = _pending_paths(owner, _OWN)
-    claim = written & own
+    owned = _pending_paths(owner, _OWN)
+    claim = written & owned
     if _RESTORES in fields.mapping(owner, "fieldsV1", PENDING):
-        own_parents = _prefixes(own)
-        known = own_parents | _prefixes(_pending_paths(owner, _FOREIGN))
+        own_parents = _list_prefixes(owned)
+        known = own_parents | _list_prefixes(_pending_paths(owner, _FOREIGN))
         for path in written:
-            nearest = max(_prefixes({path}) & known, key=len, default=())
+            nearest = max(_list_prefixes({path}) & known, key=len, default=())
             if nearest in own_parents and nearest not in _SHARED_PARENTS:
                 claim.add(path)
     return claim
 
 
-def _prefixes(paths: set[FieldPath]) -> set[FieldPath]:
+def _list_prefixes(paths: set[FieldPath]) -> set[FieldPath]:
     return {path[:length] for path in paths for length in range(len(path) + 1)}

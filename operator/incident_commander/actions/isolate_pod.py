@@ -1,4 +1,4 @@
-"""IsolatePod: out of its Services and kept as it is, for people to look at."""
+"""IsolatePod: remove a pod from its Services and keep it for inspection."""
 
 from __future__ import annotations
 
@@ -22,36 +22,38 @@ ISOLATED = "isolated-by-incident-commander"
 
 
 class IsolatePod(Action):
-    """No parameters. The labels by which Services and the ReplicaSet select the pod get another value.
+    """No parameters. Changes the labels by which Services and the ReplicaSet select the pod.
 
-    The ReplicaSet lets go of it and makes another, so that no capacity is missing; nothing collects the isolated
-    pod: people find it by ``kubectl get pods -l incidentcommander.io/isolated=true`` and delete it when they have seen
-    enough. The undo gives the labels back: the ReplicaSet takes the pod in
-    again and deletes one of its own, which may be this one.
-    Only pods of ReplicaSets: a StatefulSet cannot make another pod of the same name beside it, and a DaemonSet's
-    would want the same ports of the node.
+    The ReplicaSet releases the pod and replaces it, so no capacity is lost. The isolated pod is not garbage collected:
+    find it with ``kubectl get pods -l incidentcommander.io/isolated=true`` and delete it after inspection. The undo
+    restores the labels; the ReplicaSet then adopts the pod and deletes a surplus one, possibly the same.
+
+    Only for ReplicaSet pods. A StatefulSet's replacement would need the same name, and a DaemonSet's the same host
+    ports.
     """
 
     name = ActionName.ISOLATE_POD
     kinds = frozenset({"Pod"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses pods that no Service selects: there would be nothing to take them out of."""
+        """Build the relabelling step. Refuse a pod that no Service selects."""
         owner = replaceable(request)
         pod = request.situation.target
         if owner.kind != "ReplicaSet":
             raise Refusal(
                 "NotReplicaSetPod",
-                f"{reference(pod)} is controlled by {owner.kind} {owner.name}; only a ReplicaSet makes another pod"
-                " beside an isolated one",
+                f"{reference(pod)} is controlled by {owner.kind} {owner.name}; only a ReplicaSet can replace an "
+                "isolated pod",
             )
         labels = fields.strings(pod, "metadata", "labels")
         if labels.get(LABEL_ISOLATED) == "true":
-            raise Refusal(Reason.NO_OP, f"{reference(pod)} is isolated already")
-        services = [s for s in related(request.situation, kinds.SERVICE) if selects(_selector(s), labels)]
+            raise Refusal(Reason.NO_OP, f"{reference(pod)} is already isolated")
+        services = [s for s in related(request.situation, kinds.SERVICE) if selects(_get_service_selector(s), labels)]
         if not services:
-            raise Refusal("NoService", f"no Service selects {reference(pod)}: there is no traffic to take away")
-        keys = _keys([_selector(s) for s in services], _controlling(request.situation, owner))
+            raise Refusal("NoService", f"no Service selects {reference(pod)}: it receives no Service traffic")
+        keys = _choose_label_keys(
+            [_get_service_selector(s) for s in services], _get_owner_selector(request.situation, owner)
+        )
         values: dict[str, object] = {pointer("metadata", "labels", key): ISOLATED for key in keys}
         values[pointer("metadata", "labels", LABEL_ISOLATED)] = "true"
         names = ", ".join(sorted(fields.name(s) for s in services))
@@ -60,25 +62,25 @@ class IsolatePod(Action):
             values=values,
             risk=Risk.MEDIUM,
             summary=f"isolate {reference(pod)} from Service {names} (label {', '.join(keys)}): ReplicaSet {owner.name}"
-            f" makes another; it stays until somebody deletes it (kubectl get pods -l {LABEL_ISOLATED}=true)",
+            f" replaces it; the pod remains until you delete it (kubectl get pods -l {LABEL_ISOLATED}=true)",
         )
 
 
-def _selector(service: Object) -> Mapping[str, str]:
+def _get_service_selector(service: Object) -> Mapping[str, str]:
     return fields.strings(service, "spec", "selector")
 
 
-def _controlling(situation: Situation, owner: Owner) -> Mapping[str, str]:
-    """What the ReplicaSet selects by, but for the hash of its template: that tells revisions, not members."""
-    found = find_owner(situation.target, situation.related)
-    if found is None:
+def _get_owner_selector(situation: Situation, owner: Owner) -> Mapping[str, str]:
+    """Return the ReplicaSet's selector without ``pod-template-hash``, which only identifies the revision."""
+    replica_set = find_owner(situation.target, situation.related)
+    if replica_set is None:
         raise Refusal("NotObserved", f"ReplicaSet {owner.name} of {reference(situation.target)} could not be read")
-    selector = fields.strings(found, "spec", "selector", "matchLabels")
+    selector = fields.strings(replica_set, "spec", "selector", "matchLabels")
     return {key: value for key, value in selector.items() if key != "pod-template-hash"}
 
 
-def _keys(selectors: Sequence[Mapping[str, str]], controlling: Mapping[str, str]) -> list[str]:
-    """Labels of which each Service loses at least one, and the ReplicaSet, too: those that they share first."""
+def _choose_label_keys(selectors: Sequence[Mapping[str, str]], controlling: Mapping[str, str]) -> list[str]:
+    """Choose labels that cover every Service selector and the ReplicaSet's, preferring shared ones."""
     chosen: set[str] = set()
     for selector in [*selectors, controlling]:
         if selector and not chosen & set(selector):

@@ -1,4 +1,4 @@
-"""LimitTraffic: one client is kept away from a workload that it swamps; everybody else goes on."""
+"""LimitTraffic: block one client that is overloading a workload."""
 
 from __future__ import annotations
 
@@ -23,14 +23,15 @@ _NAMESPACE_NAME = "kubernetes.io/metadata.name"
 
 
 class LimitTraffic(Action):
-    """Parameters ``clientNamespace`` and ``clientLabel`` (``app=loader``): the pods that are kept away.
+    """Parameters ``clientNamespace`` and ``clientLabel`` (``app=loader``) select the pods to block.
 
-    What every cluster can do without a mesh: a NetworkPolicy that lets all pods of the cluster reach the target but
-    these. It holds only for what comes from pods, and only where the network plugin enforces NetworkPolicies, which no
-    API tells: the policy has to say so (``spec.networkPolicies: Enforced``). NetworkPolicies add up to what is allowed,
-    so beside another one on the same pods it would open what that one closes. Refused in all these cases.
-    Medium risk: the client gets nothing at all until the policy is taken away again, and clients on the nodes' own
-    network are treated as the plugin pleases. Connections that stand already may go on.
+    Creates a NetworkPolicy that admits all other pods, so no service mesh is needed. No API reports whether the network
+    plugin enforces NetworkPolicies, so the policy must set ``spec.networkPolicies: Enforced``. Refused if the target
+    receives external traffic, or if another NetworkPolicy selects it: policies are additive, so this one would allow
+    what the other denies.
+
+    Medium risk: the client is fully blocked until the NetworkPolicy is deleted, and the effect on host-network clients
+    depends on the plugin. Existing connections may stay open.
     """
 
     name = ActionName.LIMIT_TRAFFIC
@@ -38,70 +39,70 @@ class LimitTraffic(Action):
     kinds = rollouts.KINDS
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses where the NetworkPolicy would do nothing, or something else."""
+        """Build the step that creates the NetworkPolicy. Refuse if it would have no effect or affect other clients."""
         target = check(request)
         namespace = required(request, "clientNamespace")
-        label, value = _label(required(request, "clientLabel"))
+        label, value = _parse_label(required(request, "clientLabel"))
         if not request.bounds.network_policies_enforced:
             raise Refusal(
                 "EnforcementUnknown",
-                "no RemediationPolicy says that the network plugin enforces NetworkPolicies, and elsewhere one would do"
-                " nothing: set spec.networkPolicies: Enforced where it does",
+                "it is unknown whether the network plugin enforces NetworkPolicies; if it does, set "
+                "spec.networkPolicies: Enforced in the RemediationPolicy",
             )
-        own = fields.strings(target, "spec", "template", "metadata", "labels")
-        if namespace == fields.namespace(target) and own.get(label) == value:
-            raise Refusal("ClientIsTarget", f"{label}={value} are the pods of {reference(target)} themselves")
-        _require_alone(target, own, request.situation)
-        _require_inside(target, own, request.situation)
+        pod_labels = fields.strings(target, "spec", "template", "metadata", "labels")
+        if namespace == fields.namespace(target) and pod_labels.get(label) == value:
+            raise Refusal("ClientIsTarget", f"{label}={value} selects the pods of {reference(target)} itself")
+        _require_no_other_policy(target, pod_labels, request.situation)
+        _require_internal_only(target, pod_labels, request.situation)
         mark = mark_of(request)
-        policy = marked(_policy(target, namespace, label, value, mark), mark)
+        policy = marked(_build_network_policy(target, namespace, label, value, mark), mark)
         return creation(
             request,
             policy,
-            f"keep the pods {label}={value} of namespace {namespace} away from {reference(target)}"
-            f" (NetworkPolicy {policy['metadata']['name']}) until somebody deletes it; all other pods still reach it",
+            f"block the pods {label}={value} of namespace {namespace} from reaching {reference(target)} until "
+            f"NetworkPolicy {policy['metadata']['name']} is deleted; other pods are unaffected",
         )
 
 
-def _label(text: str) -> tuple[str, str]:
+def _parse_label(text: str) -> tuple[str, str]:
     key, equals, value = text.partition("=")
     if not (key and equals and value):
-        raise Refusal("BadParameter", f"LimitTraffic: clientLabel is {text[:64]!r}; write one, such as app=loader")
+        raise Refusal("BadParameter", f"LimitTraffic: clientLabel is {text[:64]!r}; use key=value, such as app=loader")
     return key, value
 
 
-def _require_alone(target: Object, labels: Mapping[str, str], situation: Situation) -> None:
+def _require_no_other_policy(target: Object, labels: Mapping[str, str], situation: Situation) -> None:
     for other in related(situation, kinds.NETWORK_POLICY):
         ingress = "Ingress" in (fields.words(other, "spec", "policyTypes") or ["Ingress"])
         if ingress and matches_selector(labels, fields.mapping(other, "spec", "podSelector")):
             raise Refusal(
                 "OtherPolicies",
-                f"NetworkPolicy {fields.name(other)} already says what may reach {reference(target)}; a second one"
-                " could only allow more. Take the client out of that one",
+                f"NetworkPolicy {fields.name(other)} already restricts ingress to {reference(target)}; a second one "
+                "could only allow more. Exclude the client in the existing policy",
             )
 
 
-def _require_inside(target: Object, labels: Mapping[str, str], situation: Situation) -> None:
-    """Traffic from outside of the cluster would be cut off with the client."""
+def _require_internal_only(target: Object, labels: Mapping[str, str], situation: Situation) -> None:
+    """Raise ``Refusal`` if the target uses the host network or has external clients, which would also be blocked."""
     if fields.flag(target, "spec", "template", "spec", "hostNetwork"):
-        raise Refusal("HostNetwork", f"{reference(target)} runs on its nodes' network, where no NetworkPolicy holds")
+        raise Refusal("HostNetwork", f"{reference(target)} uses hostNetwork, where NetworkPolicies do not apply")
     for service in related(situation, kinds.SERVICE):
-        outside = fields.text(service, "spec", "type") in ("NodePort", "LoadBalancer") or fields.words(
+        is_external = fields.text(service, "spec", "type") in ("NodePort", "LoadBalancer") or fields.words(
             service, "spec", "externalIPs"
         )
-        if outside and selects(fields.strings(service, "spec", "selector"), labels):
+        if is_external and selects(fields.strings(service, "spec", "selector"), labels):
             raise Refusal(
                 "ExternallyReachable",
-                f"Service {fields.name(service)} lets clients from outside of the cluster reach {reference(target)};"
-                " they would be cut off, too. Limit the client where the traffic comes in",
+                f"Service {fields.name(service)} exposes {reference(target)} to external clients, which would also "
+                "be blocked. Limit the client at the ingress or load balancer",
             )
 
 
-def _policy(target: Object, namespace: str, label: str, value: str, mark: str) -> Object:
+def _build_network_policy(target: Object, namespace: str, label: str, value: str, mark: str) -> Object:
     meta = target["metadata"]
     others = {"key": _NAMESPACE_NAME, "operator": "NotIn", "values": [namespace]}
-    elsewhere: dict[str, Any] = {"namespaceSelector": {"matchExpressions": [others]}}
-    there: dict[str, Any] = {
+    other_namespaces: dict[str, Any] = {"namespaceSelector": {"matchExpressions": [others]}}
+    other_pods: dict[str, Any] = {
         "namespaceSelector": {"matchLabels": {_NAMESPACE_NAME: namespace}},
         "podSelector": {"matchExpressions": [{"key": label, "operator": "NotIn", "values": [value]}]},
     }
@@ -115,6 +116,6 @@ def _policy(target: Object, namespace: str, label: str, value: str, mark: str) -
         spec={
             "podSelector": copy.deepcopy(fields.mapping(target, "spec", "selector")),
             "policyTypes": ["Ingress"],
-            "ingress": [{"from": [elsewhere, there]}],
+            "ingress": [{"from": [other_namespaces, other_pods]}],
         },
     )

@@ -1,4 +1,4 @@
-"""Whole objects that a step makes or deletes: named and marked so that none is made twice."""
+"""Objects that a step creates or deletes, with deterministic names and markers that prevent duplicates."""
 
 from __future__ import annotations
 
@@ -30,53 +30,53 @@ _SERVER_OWNED = (
     "selfLink",
 )
 _LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration"
-_NAME_LENGTH = 63
+_MAX_NAME_LENGTH = 63
 
 
 def mark_of(request: StepRequest) -> str:
-    """What tells this step of this plan from every other: the same whenever it is computed again."""
+    """Return a deterministic marker that identifies this step of this plan."""
     uid = fields.text(request.situation.target, "metadata", "uid")
     parts = (uid, format_time(request.issued_at), request.step_name)
     return hashlib.sha256("\n".join(parts).encode()).hexdigest()[:10]
 
 
 def name_of(base: str, mark: str) -> str:
-    """A name that is made of the mark, so that the API server itself refuses a second object of the step."""
-    return f"{base[: _NAME_LENGTH - len(mark) - 1].rstrip('-.')}-{mark}"
+    """Return a name containing the step's marker, so that the API server rejects a duplicate."""
+    return f"{base[: _MAX_NAME_LENGTH - len(mark) - 1].rstrip('-.')}-{mark}"
 
 
 def marked(body: Mapping[str, Any], mark: str) -> Object:
-    """The object with the step's mark."""
-    made = copy.deepcopy(dict(body))
-    annotations = made["metadata"].setdefault("annotations", {})
+    """Return a copy of the object annotated with the step's marker."""
+    obj = copy.deepcopy(dict(body))
+    annotations = obj["metadata"].setdefault("annotations", {})
     annotations[ANNOTATION_MADE_BY] = mark
-    return made
+    return obj
 
 
 def sanitized(obj: Object) -> Object:
-    """What somebody would write to make the object anew: without status and what the server fills in."""
-    made: Object = {key: copy.deepcopy(value) for key, value in obj.items() if key != "status"}
+    """Return a manifest that recreates the object, without status and server-populated fields."""
+    manifest: Object = {key: copy.deepcopy(value) for key, value in obj.items() if key != "status"}
     for field in _SERVER_OWNED:
-        made["metadata"].pop(field, None)
-    annotations = made["metadata"].get("annotations", {})
+        manifest["metadata"].pop(field, None)
+    annotations = manifest["metadata"].get("annotations", {})
     annotations.pop(_LAST_APPLIED, None)
     if not annotations:
-        made["metadata"].pop("annotations", None)
-    return made
+        manifest["metadata"].pop("annotations", None)
+    return manifest
 
 
 def make(obj: Object) -> Operation:
-    """The operation that makes a whole object. Raises ``Refusal`` (``FieldTooLarge``)."""
+    """Return the operation that creates an object. May raise ``Refusal`` (``FieldTooLarge``)."""
     return Operation(op=Op.ADD, path=WHOLE, value=encode(obj, "the object"))
 
 
 def remove() -> Operation:
-    """The operation that deletes the target."""
+    """Return the operation that deletes the target."""
     return Operation(op=Op.REMOVE, path=WHOLE)
 
 
 def creation(request: StepRequest, obj: Object, summary: str, *, left: str = "") -> Step:
-    """The step that makes an object, which the undo deletes again; ``left`` says what then stays."""
+    """Build a step that creates an object and whose undo deletes it. ``left`` describes what the undo leaves."""
     return written(
         request,
         Verb.CREATE,
@@ -89,6 +89,6 @@ def creation(request: StepRequest, obj: Object, summary: str, *, left: str = "")
 
 
 def owned_by(target: Object) -> list[dict[str, str]]:
-    """``ownerReferences`` of what goes with the target, without being controlled by it."""
+    """Return non-controller ``ownerReferences`` for an object to be garbage collected with the target."""
     meta = target["metadata"]
     return [{"apiVersion": target["apiVersion"], "kind": target["kind"], "name": meta["name"], "uid": meta["uid"]}]

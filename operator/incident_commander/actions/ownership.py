@@ -1,4 +1,4 @@
-"""Who else keeps an object as it is: a GitOps controller, another controller, or Helm."""
+"""Detection of the GitOps tool, controller or Helm release that manages an object."""
 
 from __future__ import annotations
 
@@ -13,21 +13,21 @@ from incident_commander.ports import Object
 
 
 class OwnershipKind(enum.StrEnum):
-    """What happens to a change that is made beside the owner."""
+    """The kind of manager, which determines whether a direct change persists."""
 
     NONE = "None"
-    """Nobody else claims the object."""
+    """The object is unmanaged."""
     GITOPS = "GitOps"
-    """It is reverted from git."""
+    """Changes are reverted to the state in git."""
     CONTROLLER = "Controller"
-    """It is reverted by the controller that made the object."""
+    """Changes are reverted by the owning controller."""
     HELM = "Helm"
-    """It stays until the next ``helm upgrade``."""
+    """Changes persist until the next ``helm upgrade``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Ownership:
-    """``controller``: the program; ``name``: the application, release or object that it manages this with."""
+    """An object's manager. ``controller`` is the tool or kind; ``name`` is its application, release or object."""
 
     kind: OwnershipKind
     controller: str = ""
@@ -35,11 +35,11 @@ class Ownership:
 
     @property
     def reverts(self) -> bool:
-        """Whether a patch would be taken back behind our back."""
+        """Whether the manager would automatically revert a patch."""
         return self.kind in (OwnershipKind.GITOPS, OwnershipKind.CONTROLLER)
 
     def __str__(self) -> str:
-        """``Argo CD application shop``."""
+        """Format as ``Argo CD application shop``."""
         return f"{self.controller} {self.name}".strip()
 
 
@@ -51,21 +51,21 @@ _FLUX_KUSTOMIZE = "kustomize.toolkit.fluxcd.io"
 _FLUX_HELM = "helm.toolkit.fluxcd.io"
 _NO_RECONCILE = f"{_FLUX_KUSTOMIZE}/reconcile"
 _HELM_RELEASE = "meta.helm.sh/release-name"
-_REPLACED = frozenset({"Pod", "ReplicaSet", "Job"})
-"""What these hold is not what git describes: their controllers make them."""
+_GENERATED_KINDS = frozenset({"Pod", "ReplicaSet", "Job"})
+"""Kinds that controllers generate, and that are therefore not declared in git."""
 
 
 def ownership_of(obj: Object) -> Ownership:
-    """Sources: Argo CD "Resource Tracking", Flux "Kustomization" and "HelmRelease" labels, Helm 3 annotations.
+    """Return the object's manager. Generated objects such as pods have none, since deleting one is not drift.
 
-    Pods and other objects that a controller replaces are nobody's in this sense: deleting one is no drift.
+    Sources: Argo CD "Resource Tracking", Flux "Kustomization" and "HelmRelease" labels, Helm 3 annotations.
     """
     owner = controller(obj)
     if owner is not None:
-        if fields.text(obj, "kind") in _REPLACED:
+        if fields.text(obj, "kind") in _GENERATED_KINDS:
             return Ownership(OwnershipKind.NONE)
         return Ownership(OwnershipKind.CONTROLLER, owner.kind, owner.name)
-    return _argo(obj) or _flux(obj) or _helm(obj) or Ownership(OwnershipKind.NONE)
+    return _detect_argo(obj) or _detect_flux(obj) or _detect_helm(obj) or Ownership(OwnershipKind.NONE)
 
 
 def find_declared_owner(target: Object, related: Objects) -> tuple[Object, Ownership]:
@@ -78,13 +78,13 @@ def find_declared_owner(target: Object, related: Objects) -> tuple[Object, Owner
     return managed, ownership_of(managed)
 
 
-def _argo(obj: Object) -> Ownership | None:
+def _detect_argo(obj: Object) -> Ownership | None:
     labels = fields.strings(obj, "metadata", "labels")
     annotations = fields.strings(obj, "metadata", "annotations")
     tracking = annotations.get(_ARGO_TRACKING, "")
     name = tracking.split(":", 1)[0] or labels.get(_ARGO_LABEL, "")
     if not name and any(key.startswith("argocd.argoproj.io/") for key in annotations):
-        # The default tracking label is also used by others; Argo CD's own annotations tell.
+        # Other tools also use the default tracking label, so require an Argo CD annotation.
         name = labels.get(_INSTANCE, "")
     managers = {fields.text(entry, "manager") for entry in fields.items(obj, "metadata", "managedFields")}
     if not name and managers & _ARGO_MANAGERS:
@@ -93,19 +93,19 @@ def _argo(obj: Object) -> Ownership | None:
     return Ownership(OwnershipKind.GITOPS, "Argo CD application", name) if name else None
 
 
-def _flux(obj: Object) -> Ownership | None:
+def _detect_flux(obj: Object) -> Ownership | None:
     labels = fields.strings(obj, "metadata", "labels")
     annotations = fields.strings(obj, "metadata", "annotations")
-    for prefix, what in ((_FLUX_KUSTOMIZE, "Flux Kustomization"), (_FLUX_HELM, "Flux HelmRelease")):
+    for prefix, tool in ((_FLUX_KUSTOMIZE, "Flux Kustomization"), (_FLUX_HELM, "Flux HelmRelease")):
         name = labels.get(f"{prefix}/name")
         if name is None:
             continue
         if prefix == _FLUX_KUSTOMIZE and "disabled" in (labels.get(_NO_RECONCILE), annotations.get(_NO_RECONCILE)):
             continue
-        return Ownership(OwnershipKind.GITOPS, what, "/".join(filter(None, (labels.get(f"{prefix}/namespace"), name))))
+        return Ownership(OwnershipKind.GITOPS, tool, "/".join(filter(None, (labels.get(f"{prefix}/namespace"), name))))
     return None
 
 
-def _helm(obj: Object) -> Ownership | None:
+def _detect_helm(obj: Object) -> Ownership | None:
     release = fields.strings(obj, "metadata", "annotations").get(_HELM_RELEASE)
     return Ownership(OwnershipKind.HELM, "Helm release", release) if release else None

@@ -1,4 +1,4 @@
-"""PatchHPA: more room for a HorizontalPodAutoscaler."""
+"""PatchHPA: raise a HorizontalPodAutoscaler's replica bounds."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from incident_commander.evidence.evidence import reference
 
 
 class PatchHPA(Action):
-    """Parameters ``maxReplicas`` and, optionally, ``minReplicas``. Only upwards: it never scales down.
+    """Parameters ``maxReplicas`` and, optionally, ``minReplicas``. Never lowers either.
 
-    Of more than the policy's ``maxReplicas`` it grants as many as that: some of what is needed is better than none.
+    A value above the policy's ``maxReplicas`` is capped to it, because a partial increase still helps.
     """
 
     name = ActionName.PATCH_HPA
@@ -22,33 +22,34 @@ class PatchHPA(Action):
     kinds = frozenset({"HorizontalPodAutoscaler"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses lower values and more than ``max_replicas``."""
+        """Build the patch step. Refuse lower bounds, or an increase if the HPA is already at the policy's limit."""
         target = check(request)
-        old_most = fields.integer(target, "spec", "maxReplicas") or 0
-        wanted, bound = whole_number(request, "maxReplicas"), request.bounds.max_replicas
-        most = min(wanted, bound) if old_most < bound else wanted
-        old_least = fields.integer(target, "spec", "minReplicas")
-        old_least = 1 if old_least is None else old_least
-        least = whole_number(request, "minReplicas") if "minReplicas" in request.parameters else old_least
-        if most < old_most or least < old_least:
+        old_max = fields.integer(target, "spec", "maxReplicas") or 0
+        requested, bound = whole_number(request, "maxReplicas"), request.bounds.max_replicas
+        new_max = min(requested, bound) if old_max < bound else requested
+        old_min = fields.integer(target, "spec", "minReplicas")
+        old_min = 1 if old_min is None else old_min
+        new_min = whole_number(request, "minReplicas") if "minReplicas" in request.parameters else old_min
+        if new_max < old_max or new_min < old_min:
             raise Refusal(
                 "WouldScaleDown",
-                f"{reference(target)} has {old_least} to {old_most} replicas; {least} to {most} would take room away",
+                f"{reference(target)} has {old_min} to {old_max} replicas; {new_min} to {new_max} would reduce "
+                "capacity",
             )
-        if least > most:
-            raise Refusal("BadParameter", f"PatchHPA: minReplicas {least} is more than maxReplicas {most}")
-        if most > max(bound, old_most):
+        if new_min > new_max:
+            raise Refusal("BadParameter", f"PatchHPA: minReplicas {new_min} is more than maxReplicas {new_max}")
+        if new_max > max(bound, old_max):
             raise Refusal(
                 "AboveBound",
-                f"maxReplicas {most} of {reference(target)} is more than the policy allows"
+                f"maxReplicas {new_max} of {reference(target)} is more than the policy allows"
                 f" ({bound}, spec.limits.maxReplicas)",
             )
-        values: dict[str, object] = {pointer("spec", "maxReplicas"): most}
+        values: dict[str, object] = {pointer("spec", "maxReplicas"): new_max}
         if "minReplicas" in request.parameters:
-            values[pointer("spec", "minReplicas")] = least
+            values[pointer("spec", "minReplicas")] = new_min
         return spell_out(
             request,
             values=values,
             risk=Risk.LOW,
-            summary=f"let {reference(target)} scale {least} to {most} replicas (was {old_least} to {old_most})",
+            summary=f"let {reference(target)} scale {new_min} to {new_max} replicas (was {old_min} to {old_max})",
         )

@@ -1,4 +1,4 @@
-"""Pods that may go: what holds for deleting one, however it is done."""
+"""Checks shared by the actions that remove a pod."""
 
 from __future__ import annotations
 
@@ -16,28 +16,28 @@ _MIRROR = "kubernetes.io/config.mirror"
 
 
 def replaceable(request: StepRequest) -> Owner:
-    """Who makes the target anew when it is gone.
+    """Return the controller that will replace the target pod.
 
-    Raises ``Refusal``: as ``check``, ``NothingToChange`` (it is being deleted), ``NotOwned`` or ``StaticPod``.
+    Raises ``Refusal`` like ``check``, or with ``NothingToChange`` (already terminating), ``NotOwned`` or ``StaticPod``.
     """
     pod = request.situation.target
     if fields.text(pod, "kind") == "Pod" and fields.text(pod, "metadata", "deletionTimestamp"):
-        raise Refusal(Reason.NO_OP, f"{reference(pod)} is being deleted already")
+        raise Refusal(Reason.NO_OP, f"{reference(pod)} is already being deleted")
     check(request)
     owner = controller(pod)
     if owner is None:
-        raise Refusal("NotOwned", f"{reference(pod)} has no controller: nothing would bring it back")
+        raise Refusal("NotOwned", f"{reference(pod)} has no controller to recreate it")
     if static(pod, owner):
         raise Refusal("StaticPod", f"{reference(pod)} is a static pod of a kubelet; deleting it does nothing")
     return owner
 
 
 def replaced(request: StepRequest, verb: Verb, owner: Owner, summary: str) -> Step:
-    """The step that takes a pod away, for its owner to make another."""
+    """Build a step that removes a pod for its controller to replace."""
     undo = Undo(possible=False, reason=f"{owner.kind} {owner.name} makes a new pod; the old one cannot come back")
     return written(request, verb, undo=undo, risk=Risk.MEDIUM, summary=summary)
 
 
 def static(pod: Object, owner: Owner | None) -> bool:
-    """Whether a kubelet runs it from a file; the API server only shows its mirror."""
+    """Return True if the pod is the API server's mirror of a static pod."""
     return (owner is not None and owner.kind == "Node") or _MIRROR in fields.mapping(pod, "metadata", "annotations")

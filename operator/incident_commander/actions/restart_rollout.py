@@ -13,13 +13,13 @@ from incident_commander.evidence.evidence import reference
 
 
 class RestartRollout(Action):
-    """No parameters. The undo takes the annotation back, which replaces the pods once more."""
+    """No parameters. The undo reverts the restart annotation, which replaces the pods again."""
 
     name = ActionName.RESTART_ROLLOUT
     kinds = rollouts.KINDS
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses paused rollouts and OnDelete workloads."""
+        """Build the restart step. Refuse paused rollouts and OnDelete workloads."""
         target = check(request)
         rollouts.require_rolling(target)
         path = pointer("spec", "template", "metadata", "annotations", ANNOTATION_RESTARTED_AT)

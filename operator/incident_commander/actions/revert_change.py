@@ -1,4 +1,4 @@
-"""RevertChange: an edit is taken back by which an object differs from what was last applied or stood there."""
+"""RevertChange: revert an object's last edit."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from incident_commander.ports import Object
 
 
 class RevertChange(Action):
-    """Of a ConfigMap it needs the parameter ``workload``, as ``Deployment/web``: who reads it, and suffers.
+    """For a ConfigMap, the parameter ``workload`` names the failing workload that reads it: ``Deployment/web``.
 
     Reverts the fields of one edit made within the last day: keys of a ConfigMap; the selector and ports of a Service
     that no longer reaches a ready pod; narrowed bounds of an autoscaler; or the image, command, arguments, variables
@@ -41,27 +41,27 @@ class RevertChange(Action):
     kinds = frozenset({"ConfigMap", *KINDS, *SCALED})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses what others changed since, or rely on."""
+        """Build the revert step. Refuse if the object was edited again or another workload relies on the edit."""
         target = check(request)
         if fields.text(target, "kind") in KINDS:
             return revert_spec(request)
         if fields.text(target, "kind") in SCALED:
             return revert_replicas(request)
-        workload = _reader(request.situation, required(request, "workload"))
+        workload = _find_reader(request.situation, required(request, "workload"))
         if fields.flag(target, "immutable"):
-            raise Refusal("Immutable", f"{reference(target)} is immutable: make another one, and refer to that")
+            raise Refusal("Immutable", f"{reference(target)} is immutable: create and reference a new ConfigMap")
         values = find_values_before_edit(request.situation, lambda version: _read_keys(target, version))
         changed = {path.removeprefix("/data/"): old if isinstance(old, str) else None for path, old in values.items()}
         if not changed:
-            raise Refusal(Reason.NO_OP, f"{reference(target)} holds all that it held before")
+            raise Refusal(Reason.NO_OP, f"{reference(target)} has no edited keys to revert")
         edit, at = last_edit(target, values, request.issued_at)
-        _require_open(target, changed)
+        _require_no_secrets(target, changed)
         _require_unused(request.situation, workload, changed, at, request.issued_at)
         return spell_out(
             request,
             values=values,
             risk=Risk.MEDIUM,
-            summary=f"take back what {edit} changed in {reference(target)}: {', '.join(sorted(changed))}",
+            summary=f"revert what {edit} changed in {reference(target)}: {', '.join(sorted(changed))}",
         )
 
 
@@ -70,26 +70,27 @@ def _read_keys(target: Object, version: Object) -> dict[str, object]:
     return {pointer("data", key): data.get(key, ABSENT) for key in sorted({*data, *fields.strings(target, "data")})}
 
 
-def _reader(situation: Situation, name: str) -> Object:
-    """The workload. Raises ``Refusal`` (``NotTied``) for one whose pods do not read the ConfigMap."""
+def _find_reader(situation: Situation, name: str) -> Object:
+    """Return the named workload. Raises ``Refusal`` (``NotTied``) if it does not read the ConfigMap."""
     related(situation, kinds.DEPLOYMENT)
-    found = (w for w in readers(situation.target, situation.related) if f"{w['kind']}/{fields.name(w)}" == name)
-    workload = next(found, None)
+    matches = (w for w in readers(situation.target, situation.related) if f"{w['kind']}/{fields.name(w)}" == name)
+    workload = next(matches, None)
     if workload is None:
         raise Refusal("NotTied", f"no {name[:64]} of that namespace reads {reference(situation.target)}")
     return workload
 
 
-def _require_open(target: Object, changed: Mapping[str, str | None]) -> None:
-    """Raises ``Refusal`` (``LooksLikeSecret``): neither the new values nor the old ones may be one."""
-    now = fields.strings(target, "data")
-    for data in ({key: value or "" for key, value in changed.items()}, {key: now.get(key, "") for key in changed}):
-        shown = redact_object(kinds.CONFIG_MAP, {"metadata": {}, "data": dict(data)}, Redactor())
-        hidden = [key for key, value in data.items() if fields.strings(shown, "data").get(key) != value]
-        if hidden:
+def _require_no_secrets(target: Object, changed: Mapping[str, str | None]) -> None:
+    """Raise ``Refusal`` (``LooksLikeSecret``) if an old or new value looks like a secret."""
+    current = fields.strings(target, "data")
+    for data in ({key: value or "" for key, value in changed.items()}, {key: current.get(key, "") for key in changed}):
+        redacted = redact_object(kinds.CONFIG_MAP, {"metadata": {}, "data": dict(data)}, Redactor())
+        secret_keys = [key for key, value in data.items() if fields.strings(redacted, "data").get(key) != value]
+        if secret_keys:
             raise Refusal(
                 "LooksLikeSecret",
-                f"{hidden[0]} of {reference(target)} looks like a secret, and many read a plan; change it by hand",
+                f"{secret_keys[0]} of {reference(target)} looks like a secret and cannot be stored in a plan; change "
+                "it manually",
             )
 
 

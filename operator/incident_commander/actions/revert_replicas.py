@@ -1,4 +1,4 @@
-"""A workload that a person has scaled gets the replicas that it had, once, unless anything says that it was meant."""
+"""One-time reversal of a manual scaling that shows no sign of being intentional."""
 
 from __future__ import annotations
 
@@ -24,21 +24,31 @@ _REPLICAS = pointer("spec", "replicas")
 
 
 def revert_replicas(request: StepRequest) -> Step:
-    """The step. Refuses what keeps data, what a program scales, and a change that was noted, repeated or long ago."""
+    """Build the step that restores the previous replica count.
+
+    Refuse workloads with claims or automated scaling, and changes that are annotated, repeated or old.
+    """
     situation, target = request.situation, request.situation.target
     if has_claims(target):
-        raise Refusal("KeepsData", f"{reference(target)} has claims: somebody may be at work on their volumes")
-    _require_by_hand(situation)
+        raise Refusal(
+            "KeepsData",
+            f"{reference(target)} uses PersistentVolumeClaims and may have been scaled for volume maintenance",
+        )
+    _require_manual_scaling(situation)
     before = remembered(situation, desired_pods)
-    now, replicas, wanted = (situation.versions or ())[0], desired_pods(before), desired_pods(target)
-    if replicas == wanted:
-        raise Refusal(Reason.NO_OP, f"{reference(target)} has its replicas; other changes take RollbackRollout")
+    latest, replicas, current_replicas = (situation.versions or ())[0], desired_pods(before), desired_pods(target)
+    if replicas == current_replicas:
+        raise Refusal(
+            Reason.NO_OP, f"the replicas of {reference(target)} did not change; use RollbackRollout for other changes"
+        )
     if not replicas:
-        raise Refusal("WouldScaleDown", f"{reference(target)} had no replicas before: it is not stopped again")
-    if request.issued_at - now.at > SLIP:
-        raise Refusal("ChangedLongAgo", f"{reference(target)} was scaled more than {SLIP} ago: it is left alone")
-    if besides := [one.path for one in differing(before, content(now.kind, target)) if one.path != "spec.replicas"]:
-        raise Refusal("StoppedOnPurpose", f"whoever scaled {reference(target)} also changed {besides[0]}")
+        raise Refusal("WouldScaleDown", f"{reference(target)} had no replicas before: reverting would stop it")
+    if request.issued_at - latest.at > SLIP:
+        raise Refusal("ChangedLongAgo", f"{reference(target)} was scaled more than {SLIP} ago, too long to revert")
+    if other_paths := [
+        change.path for change in differing(before, content(latest.kind, target)) if change.path != "spec.replicas"
+    ]:
+        raise Refusal("StoppedOnPurpose", f"the edit that scaled {reference(target)} also changed {other_paths[0]}")
     if replicas > request.bounds.max_replicas:
         raise Refusal(
             "AboveBound",
@@ -49,15 +59,18 @@ def revert_replicas(request: StepRequest) -> Step:
         request,
         values={_REPLICAS: replicas},
         risk=Risk.MEDIUM,
-        summary=f"give {reference(target)} the {replicas} replicas that it had before it was scaled to {wanted}",
+        summary=f"scale {reference(target)} back from {current_replicas} to {replicas} replicas",
     )
 
 
-def _require_by_hand(situation: Situation) -> None:
-    """Raises ``Refusal`` (``StoppedOnPurpose``): a manifest, an owner or an autoscaler (idle at zero) decides."""
+def _require_manual_scaling(situation: Situation) -> None:
+    """Raise ``Refusal`` (``StoppedOnPurpose``) if a manifest, owner or autoscaler sets the replicas.
+
+    A standalone HPA is inactive at zero replicas and is then ignored.
+    """
     target, scalers = situation.target, related(situation, kinds.HORIZONTAL_POD_AUTOSCALER)
-    owners = [owner.kind for one in (target, *scalers) if (owner := controller(one)) is not None]
-    owners += [reference(one) for one in scalers if desired_pods(target)]
+    owners = [owner.kind for obj in (target, *scalers) if (owner := controller(obj)) is not None]
+    owners += [reference(obj) for obj in scalers if desired_pods(target)]
     _, writer = last_writer(target, [_REPLICAS])
     tools = [writer.manager] if writer and (writer.manager not in BY_HAND or writer.operation == "Apply") else []
     if deciders := [*owners, *tools]:

@@ -1,4 +1,4 @@
-"""An edit is taken back of a Service's selector and ports, of an autoscaler's bounds, or of what a CronJob runs."""
+"""Reversal of an edit to a Service's selector or ports, an HPA's bounds, or a CronJob's Job template."""
 
 from __future__ import annotations
 
@@ -22,145 +22,156 @@ from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.ports import Object
 
 _SELECTOR = pointer("spec", "selector")
-_LEAST, _MOST = pointer("spec", "minReplicas"), pointer("spec", "maxReplicas")
-_FIELDS: Mapping[str, tuple[str, ...]] = {"Service": (_SELECTOR,), "HorizontalPodAutoscaler": (_LEAST, _MOST)}
+_MIN_REPLICAS_PATH, _MAX_REPLICAS_PATH = pointer("spec", "minReplicas"), pointer("spec", "maxReplicas")
+_FIELDS: Mapping[str, tuple[str, ...]] = {
+    "Service": (_SELECTOR,),
+    "HorizontalPodAutoscaler": (_MIN_REPLICAS_PATH, _MAX_REPLICAS_PATH),
+}
 _PORTS = ("spec", "ports")
 _CONTAINERS = ("spec", "jobTemplate", "spec", "template", "spec", "containers")
-_OF_CONTAINERS = ("image", "command", "args", "env")
+_CONTAINER_FIELDS = ("image", "command", "args", "env")
 _DEADLINE = pointer("spec", "jobTemplate", "spec", "activeDeadlineSeconds")
 KINDS = frozenset({*_FIELDS, "CronJob"})
 
 
 def revert_spec(request: StepRequest) -> Step:
-    """The step. Refuses what others changed since, what serves as it is now, and what would not serve as it was."""
+    """Build the revert step. Refuse if the object was edited again, works now, or would not work once reverted."""
     target = request.situation.target
-    changed = find_values_before_edit(request.situation, lambda version: _settings(target, version))
+    changed = find_values_before_edit(request.situation, lambda version: _read_revertible_fields(target, version))
     if not changed:
-        raise Refusal(Reason.NO_OP, f"{reference(target)} is as it was before")
+        raise Refusal(Reason.NO_OP, f"{reference(target)} has no edited fields to revert")
     edit, at = last_edit(target, changed, request.issued_at)
-    _require_open(target, changed)
+    _require_no_secrets(target, changed)
     if fields.text(target, "kind") == "Service":
-        _require_pods(request.situation, changed)
+        _require_revert_reaches_pods(request.situation, changed)
     elif fields.text(target, "kind") == "HorizontalPodAutoscaler":
-        _require_more(target, changed, request.bounds.max_replicas)
+        _require_higher_bounds(target, changed, request.bounds.max_replicas)
     else:
         _require_failing(target, at)
     return spell_out(
         request,
         values=changed,
-        pins=[pin for path in changed for pin in _pins(path)],
+        pins=[pin for path in changed for pin in _list_pins(path)],
         risk=Risk.MEDIUM,
-        summary=f"take back what {edit} changed in {reference(target)}: {', '.join(map(_said, changed))}",
+        summary=f"revert what {edit} changed in {reference(target)}: {', '.join(map(_get_field_name, changed))}",
     )
 
 
-def _settings(target: Object, before: Object) -> dict[str, object]:
-    """What stood before where the target has something now; containers are the same ones by their names."""
+def _read_revertible_fields(target: Object, before: Object) -> dict[str, object]:
+    """Return the revertible fields of ``before``, keyed by their path in the target. Containers match by name."""
     if fields.text(target, "kind") != "CronJob":
         paths = _FIELDS[fields.text(target, "kind")]
-        found = {path: value for path in paths if (value := read(before, path)) is not ABSENT}
-        return found | (_targets(target, before) if fields.text(target, "kind") == "Service" else {})
-    then = {fields.text(container, "name"): container for container in fields.items(before, *_CONTAINERS)}
+        values = {path: value for path in paths if (value := read(before, path)) is not ABSENT}
+        return values | (_read_previous_ports(target, before) if fields.text(target, "kind") == "Service" else {})
+    old_containers = {fields.text(container, "name"): container for container in fields.items(before, *_CONTAINERS)}
     return {
-        pointer(*_CONTAINERS, place, key): then[name].get(key, ABSENT)
-        for place, container in enumerate(fields.items(target, *_CONTAINERS))
-        if (name := fields.text(container, "name")) in then
-        for key in _OF_CONTAINERS
-    } | ({_DEADLINE: read(before, _DEADLINE)} if then else {})
+        pointer(*_CONTAINERS, index, key): old_containers[name].get(key, ABSENT)
+        for index, container in enumerate(fields.items(target, *_CONTAINERS))
+        if (name := fields.text(container, "name")) in old_containers
+        for key in _CONTAINER_FIELDS
+    } | ({_DEADLINE: read(before, _DEADLINE)} if old_containers else {})
 
 
-def _targets(service: Object, before: Object) -> dict[str, object]:
-    """Where each port led to, and its number; who wrote no target meant that. It is known by number, else by name."""
-    then, now = fields.items(before, *_PORTS), fields.items(service, *_PORTS)
-    numbered = {_port(port): port for port in then}
-    gone = {(port.get("name"), _port(port)[1]): port for port in then if _port(port) not in map(_port, now)}
-    found: dict[str, object] = {}
-    for place, port in enumerate(now):
-        if was := numbered.get(_port(port)) or gone.get((port.get("name"), _port(port)[1])):
-            found[pointer(*_PORTS, place, "port")] = was.get("port")
-            found[pointer(*_PORTS, place, "targetPort")] = was.get("targetPort", was.get("port"))
-    return found
+def _read_previous_ports(service: Object, before: Object) -> dict[str, object]:
+    """Return each port's previous ``port`` and ``targetPort``. Ports match by number, or else by name."""
+    old_ports, new_ports = fields.items(before, *_PORTS), fields.items(service, *_PORTS)
+    by_number = {_get_port_key(port): port for port in old_ports}
+    removed = {
+        (port.get("name"), _get_port_key(port)[1]): port
+        for port in old_ports
+        if _get_port_key(port) not in map(_get_port_key, new_ports)
+    }
+    values: dict[str, object] = {}
+    for index, port in enumerate(new_ports):
+        if previous := by_number.get(_get_port_key(port)) or removed.get((port.get("name"), _get_port_key(port)[1])):
+            values[pointer(*_PORTS, index, "port")] = previous.get("port")
+            values[pointer(*_PORTS, index, "targetPort")] = previous.get("targetPort", previous.get("port"))
+    return values
 
 
-def _port(port: Mapping[str, object]) -> tuple[object, object]:
+def _get_port_key(port: Mapping[str, object]) -> tuple[object, object]:
     return port.get("port"), port.get("protocol", "TCP")
 
 
-def _pins(path: str) -> list[str]:
-    """What says that the item at that place of a list is still the same one."""
+def _list_pins(path: str) -> list[str]:
+    """Return the paths that identify the list item containing ``path``."""
     item = path.rpartition("/")[0]
     if path.startswith(pointer(*_CONTAINERS)):
         return [f"{item}/name"]
     return [f"{item}/port", f"{item}/protocol"] if path.startswith(pointer(*_PORTS)) else []
 
 
-def _said(path: str) -> str:
+def _get_field_name(path: str) -> str:
     return path.rpartition("/")[2]
 
 
-def _require_open(target: Object, changed: Mapping[str, object]) -> None:
-    """Raises ``Refusal`` (``LooksLikeSecret``): neither the new values nor the old ones may hold one."""
+def _require_no_secrets(target: Object, changed: Mapping[str, object]) -> None:
+    """Raise ``Refusal`` (``LooksLikeSecret``) if an old or new value contains a secret."""
     values = [value for path, old in changed.items() for value in (old, read(target, path)) if value is not ABSENT]
     if redact_value(values, Redactor()) != values:
         raise Refusal(
-            "LooksLikeSecret", f"{reference(target)} holds a secret there, and many read a plan; change it by hand"
+            "LooksLikeSecret",
+            f"an edited field of {reference(target)} contains a secret and cannot be stored in a plan; change it "
+            "manually",
         )
 
 
-def _require_pods(situation: Situation, changed: Mapping[str, object]) -> None:
-    """Raises ``Refusal``: ``OthersRelyOnIt``, or ``NotTied`` where it would help nobody as it was before."""
+def _require_revert_reaches_pods(situation: Situation, changed: Mapping[str, object]) -> None:
+    """Raise ``Refusal`` if the Service works now (``OthersRelyOnIt``) or reverting would not help (``NotTied``)."""
     target, selector = situation.target, fields.mapping(situation.target, "spec", "selector")
     before = changed.get(_SELECTOR, selector)
-    now, then = _ready(situation, selector), _ready(situation, before)
-    if _SELECTOR in changed and now:
-        raise Refusal("OthersRelyOnIt", f"{reference(target)} selects pods that are ready, as it is now")
-    if not then:
+    current_pods, previous_pods = _select_ready_pods(situation, selector), _select_ready_pods(situation, before)
+    if _SELECTOR in changed and current_pods:
+        raise Refusal("OthersRelyOnIt", f"{reference(target)} currently selects ready pods")
+    if not previous_pods:
         raise Refusal("NotTied", f"no ready pod has the labels that {reference(target)} selected before")
     for path, port in changed.items():
-        if _said(path) == "port":
-            _require_uncalled(situation, read(target, path))
-        if _said(path) != "targetPort":
+        if _get_field_name(path) == "port":
+            _require_port_unused(situation, read(target, path))
+        if _get_field_name(path) != "targetPort":
             continue
-        if any(pods.offers(pod, read(target, path)) for pod in now):
-            raise Refusal("OthersRelyOnIt", f"{reference(target)} leads to a port that its pods have, as it is now")
-        if not any(pods.offers(pod, port) for pod in then):
-            raise Refusal("NotTied", f"no ready pod is known to listen at {port}, where {reference(target)} led before")
+        if any(pods.offers(pod, read(target, path)) for pod in current_pods):
+            raise Refusal("OthersRelyOnIt", f"{reference(target)} currently targets a port that its pods expose")
+        if not any(pods.offers(pod, port) for pod in previous_pods):
+            raise Refusal(
+                "NotTied", f"no ready pod is known to listen on {port}, the previous targetPort of {reference(target)}"
+            )
 
 
-def _require_uncalled(situation: Situation, port: object) -> None:
-    """Raises ``Refusal`` (``OthersRelyOnIt``) where a pod has been given the new number."""
+def _require_port_unused(situation: Situation, port: object) -> None:
+    """Raise ``Refusal`` (``OthersRelyOnIt``) if a pod is configured with the new port."""
     name = re.escape(fields.name(situation.target))
     address = re.compile(rf"(?<![\w.-]){name}(?:\.[\w.-]{{1,200}})?:{port}\b")
     for pod in related(situation, kinds.POD):
-        for container in (one.spec for one in pods.containers(pod)):
+        for container in (entry.spec for entry in pods.containers(pod)):
             values = [fields.text(variable, "value") for variable in fields.items(container, "env")]
-            words = [*values, *fields.words(container, "command"), *fields.words(container, "args")]
-            if any(map(address.search, words)):
+            settings = [*values, *fields.words(container, "command"), *fields.words(container, "args")]
+            if any(map(address.search, settings)):
                 raise Refusal("OthersRelyOnIt", f"{reference(pod)} calls {reference(situation.target)} at port {port}")
 
 
-def _ready(situation: Situation, selector: object) -> list[Object]:
+def _select_ready_pods(situation: Situation, selector: object) -> list[Object]:
     labels = selector if isinstance(selector, dict) else {}
-    found = (pod for pod in related(situation, kinds.POD) if pods.ready(pod))
-    return [pod for pod in found if selects(labels, fields.strings(pod, "metadata", "labels"))]
+    ready_pods = (pod for pod in related(situation, kinds.POD) if pods.ready(pod))
+    return [pod for pod in ready_pods if selects(labels, fields.strings(pod, "metadata", "labels"))]
 
 
-def _require_more(target: Object, changed: Mapping[str, object], bound: int) -> None:
-    """Raises ``Refusal``: ``WouldScaleDown`` or ``AboveBound``."""
+def _require_higher_bounds(target: Object, changed: Mapping[str, object], bound: int) -> None:
+    """Raise ``Refusal`` if reverting lowers a bound (``WouldScaleDown``) or exceeds the policy (``AboveBound``)."""
     for path, value in changed.items():
-        now = read(target, path)
-        if not isinstance(value, int) or (isinstance(now, int) and value < now):
-            raise Refusal("WouldScaleDown", f"{reference(target)} would have less room than now")
+        current = read(target, path)
+        if not isinstance(value, int) or (isinstance(current, int) and value < current):
+            raise Refusal("WouldScaleDown", f"reverting {reference(target)} would lower its replica bounds")
         if value > bound:
             raise Refusal(
                 "AboveBound",
-                f"{_said(path)} of {reference(target)} was {value}, and the policy allows {bound}"
+                f"{_get_field_name(path)} of {reference(target)} was {value}, and the policy allows {bound}"
                 " (spec.limits.maxReplicas)",
             )
 
 
-def _require_failing(target: Object, at: datetime) -> None:
-    """Raises ``Refusal`` (``OthersRelyOnIt``) for a CronJob that has completed since."""
-    done = fields.moment(target, "status", "lastSuccessfulTime")
-    if done is not None and done > at:
-        raise Refusal("OthersRelyOnIt", f"{reference(target)} has done its work since, as it is now")
+def _require_failing(target: Object, edited_at: datetime) -> None:
+    """Raise ``Refusal`` (``OthersRelyOnIt``) if the CronJob has succeeded since the edit."""
+    succeeded_at = fields.moment(target, "status", "lastSuccessfulTime")
+    if succeeded_at is not None and succeeded_at > edited_at:
+        raise Refusal("OthersRelyOnIt", f"{reference(target)} has completed successfully since the edit")

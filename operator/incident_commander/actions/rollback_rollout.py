@@ -1,4 +1,4 @@
-"""RollbackRollout: the pod template of an earlier revision, as ``kubectl rollout undo`` does."""
+"""RollbackRollout: restore an earlier revision's pod template, like ``kubectl rollout undo``."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from incident_commander.ports import Object
 
 _TEMPLATE = pointer("spec", "template")
 _HASH_LABEL = "pod-template-hash"
-_MOST_CHANGES = 24
-"""More fields than that are changed as one: a step holds 32 operations."""
+_MAX_CHANGED_FIELDS = 24
+"""With more changed fields the whole template is replaced, because a step holds at most 32 operations."""
 
 
 class RollbackRollout(Action):
@@ -36,91 +36,91 @@ class RollbackRollout(Action):
     kinds = rollouts.KINDS
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses when the revision does not exist any more or cannot be read."""
+        """Build the rollback step. Refuse if the revision is missing or unreadable."""
         target = check(request)
         rollouts.require_rolling(target)
         number = whole_number(request, "toRevision") if "toRevision" in request.parameters else None
-        current, wanted = pick(request.situation, number)
-        values, pins = _changes(fields.mapping(target, "spec", "template"), template_of(wanted))
+        current, previous = pick(request.situation, number)
+        values, pins = _diff_templates(fields.mapping(target, "spec", "template"), template_of(previous))
         return spell_out(
             request,
             values=values,
             pins=pins,
             risk=rollouts.risk_of_rollout(target),
-            summary=f"roll {reference(target)} back from revision {current.number} to revision {wanted.number}"
-            f"{_images(current, wanted)}",
+            summary=f"roll {reference(target)} back from revision {current.number} to revision {previous.number}"
+            f"{_describe_image_changes(current, previous)}",
         )
 
 
 def pick(situation: Situation, number: int | None = None) -> tuple[Revision, Revision]:
-    """The current revision, and the one to go back to.
+    """Return the current revision and the revision to roll back to.
 
     Raises ``Refusal``: ``NotObserved``, ``RolloutNotObserved`` (the controller has not seen the last change),
-    ``NoSuchRevision``, ``NoPreviousRevision``, ``RevisionUnreadable``, ``NothingToChange``.
+    ``NoSuchRevision``, ``NoPreviousRevision``, ``RevisionUnreadable`` or ``NothingToChange``.
     """
     target = situation.target
     deployment = fields.text(target, "kind") == "Deployment"
     related(situation, kinds.REPLICA_SET if deployment else kinds.CONTROLLER_REVISION)
-    known = revisions(target, situation.related)
-    current = _current(target, known)
+    history = revisions(target, situation.related)
+    current = _find_current_revision(target, history)
     if number is not None:
-        wanted = next((r for r in known if r.number == number), None)
-        if wanted is None:
-            have = ", ".join(str(r.number) for r in known)
-            raise Refusal("NoSuchRevision", f"{reference(target)} has no revision {number} any more, only {have}")
+        previous = next((r for r in history if r.number == number), None)
+        if previous is None:
+            available = ", ".join(str(r.number) for r in history)
+            raise Refusal("NoSuchRevision", f"{reference(target)} has no revision {number} any more, only {available}")
     else:
-        older = [r for r in known if r.number < current.number and not _one_program(r, current)]
+        older = [r for r in history if r.number < current.number and not _differ_only_by_restart(r, current)]
         if not older:
             raise Refusal(
                 "NoPreviousRevision",
-                f"{reference(target)} has no earlier revision than {current.number} to go back to that is more than a"
-                " restart (see spec.revisionHistoryLimit)",
+                f"{reference(target)} has no revision before {current.number} that differs by more than a restart "
+                "(see spec.revisionHistoryLimit)",
             )
-        wanted = older[0]
-    if _one_program(wanted, current):
+        previous = older[0]
+    if _differ_only_by_restart(previous, current):
         raise Refusal(
             Reason.NO_OP,
-            f"{reference(target)} already runs the program of revision {wanted.number}: it would only restart",
+            f"{reference(target)} already runs the template of revision {previous.number}: it would only restart",
         )
-    return current, wanted
+    return current, previous
 
 
-def _one_program(one: Revision, other: Revision) -> bool:
-    return same(_TEMPLATE, program(template_of(one)), program(template_of(other)))
+def _differ_only_by_restart(left: Revision, right: Revision) -> bool:
+    return same(_TEMPLATE, program(template_of(left)), program(template_of(right)))
 
 
-def _changes(live: Mapping[str, Any], wanted: Mapping[str, Any]) -> tuple[dict[str, object], list[str]]:
-    """Only what differs, so that a plan stays small however large the template is, and what its paths depend on."""
+def _diff_templates(live: Mapping[str, Any], desired: Mapping[str, Any]) -> tuple[dict[str, object], list[str]]:
+    """Return the differing fields and the pins that their paths depend on. Diffing keeps plans small."""
     pins: list[str] = []
-    found = dict(_differing(_TEMPLATE, live, wanted, pins))
-    return (found, pins) if len(found) + len(pins) <= _MOST_CHANGES else ({_TEMPLATE: wanted}, [])
+    values = dict(_iter_differences(_TEMPLATE, live, desired, pins))
+    return (values, pins) if len(values) + len(pins) <= _MAX_CHANGED_FIELDS else ({_TEMPLATE: desired}, [])
 
 
-def _differing(path: str, live: object, wanted: object, pins: list[str]) -> Iterator[tuple[str, object]]:
-    if same(path, live, wanted):
+def _iter_differences(path: str, live: object, desired: object, pins: list[str]) -> Iterator[tuple[str, object]]:
+    if same(path, live, desired):
         return
-    if isinstance(live, Mapping) and isinstance(wanted, Mapping):
-        for key in sorted(live.keys() | wanted.keys()):
-            yield from _differing(path + pointer(key), live.get(key), wanted.get(key), pins)
-    elif isinstance(live, list) and isinstance(wanted, list) and _aligned(live, wanted):
-        for index, (old, new) in enumerate(zip(live, wanted, strict=True)):
+    if isinstance(live, Mapping) and isinstance(desired, Mapping):
+        for key in sorted(live.keys() | desired.keys()):
+            yield from _iter_differences(path + pointer(key), live.get(key), desired.get(key), pins)
+    elif isinstance(live, list) and isinstance(desired, list) and _are_aligned(live, desired):
+        for index, (old, new) in enumerate(zip(live, desired, strict=True)):
             if not same(path, old, new):
                 pins.append(path + pointer(index, "name"))
-                yield from _differing(path + pointer(index), old, new, pins)
+                yield from _iter_differences(path + pointer(index), old, new, pins)
     else:
-        yield path, ABSENT if wanted is None else wanted
+        yield path, ABSENT if desired is None else desired
 
 
-def _aligned(live: list[Any], wanted: list[Any]) -> bool:
-    """Whether both lists hold the same named things in the same order."""
+def _are_aligned(live: list[Any], wanted: list[Any]) -> bool:
+    """Return True if both lists have the same item names in the same order."""
     names = [[fields.text(item, "name") for item in side] for side in (live, wanted)]
     return names[0] == names[1] and all(names[0])
 
 
 def template_of(revision: Revision) -> dict[str, Any]:
-    """The pod template of a revision as it stood in the workload.
+    """Return a revision's pod template as it appeared in the workload.
 
-    Raises ``Refusal`` (``RevisionUnreadable``) when it holds no containers.
+    Raises ``Refusal`` (``RevisionUnreadable``) if it has no containers.
     """
     template = copy.deepcopy(revision.template)
     template.pop("$patch", None)  # a ControllerRevision is stored as a strategic merge patch
@@ -131,29 +131,29 @@ def template_of(revision: Revision) -> dict[str, Any]:
     return template
 
 
-def _current(target: Object, known: list[Revision]) -> Revision:
-    if not known:
+def _find_current_revision(target: Object, history: list[Revision]) -> Revision:
+    if not history:
         raise Refusal("NoPreviousRevision", f"{reference(target)} has no recorded revisions")
     live = fields.mapping(target, "spec", "template")
-    found = next((r for r in known if same(_TEMPLATE, template_of(r), live)), None)
-    if found is not None:
-        return found
+    matching = next((r for r in history if same(_TEMPLATE, template_of(r), live)), None)
+    if matching is not None:
+        return matching
     if fields.integer(target, "status", "observedGeneration") != fields.integer(target, "metadata", "generation"):
         raise Refusal("RolloutNotObserved", f"the controller has not yet seen the last change of {reference(target)}")
-    return known[0]
+    return history[0]
 
 
-def _images(current: Revision, wanted: Revision) -> str:
-    """``: web 1.5 → 1.4``: the images that differ. A plan's words stand in an Incident many times."""
+def _describe_image_changes(current: Revision, previous: Revision) -> str:
+    """Describe changed images as ``: web 1.5 → 1.4``. Kept short because an Incident repeats the summary."""
     before, after = (
         {fields.text(c, "name"): fields.text(c, "image") for c in fields.items(revision.template, "spec", "containers")}
-        for revision in (current, wanted)
+        for revision in (current, previous)
     )
     changed = [name for name, image in after.items() if before.get(name, image) != image]
-    said = ", ".join(f"{name} {_moved(before[name], after[name])}" for name in changed)
-    return f": {said}"[:600] if said else ""
+    changes = ", ".join(f"{name} {_format_image_change(before[name], after[name])}" for name in changed)
+    return f": {changes}"[:600] if changes else ""
 
 
-def _moved(before: str, after: str) -> str:
-    (name, _, tag), (other, _, wanted) = before.rpartition(":"), after.rpartition(":")
-    return f"{tag} → {wanted}" if name == other and "/" not in tag + wanted else f"{before} → {after}"
+def _format_image_change(before: str, after: str) -> str:
+    (name, _, tag), (new_name, _, new_tag) = before.rpartition(":"), after.rpartition(":")
+    return f"{tag} → {new_tag}" if name == new_name and "/" not in tag + new_tag else f"{before} → {after}"

@@ -12,11 +12,11 @@ KINDS = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
 
 
 def require_rolling(workload: Object) -> None:
-    """Raises ``Refusal`` when a change of the pod template would not reach the pods."""
+    """Raise ``Refusal`` if a pod template change would not roll out."""
     if fields.flag(workload, "spec", "paused"):
         raise Refusal(
             "RolloutPaused",
-            f"{reference(workload)} is paused by somebody, so no change would reach its pods; resume it first"
+            f"{reference(workload)} is paused, so no change would reach its pods; resume it first"
             " (kubectl rollout resume)",
         )
     if fields.text(workload, "spec", "updateStrategy", "type") == "OnDelete":
@@ -27,7 +27,7 @@ def require_rolling(workload: Object) -> None:
 
 
 def desired_pods(workload: Object) -> int:
-    """Pods that the workload is to have."""
+    """Return the workload's desired number of pods."""
     if fields.text(workload, "kind") == "DaemonSet":
         return fields.integer(workload, "status", "desiredNumberScheduled") or 0
     replicas = fields.integer(workload, "spec", "replicas")
@@ -35,31 +35,32 @@ def desired_pods(workload: Object) -> int:
 
 
 def ready_pods(workload: Object) -> int:
-    """Pods that are ready, as the status says."""
+    """Return the number of ready pods in the workload's status."""
     counter = "numberReady" if fields.text(workload, "kind") == "DaemonSet" else "readyReplicas"
     return fields.integer(workload, "status", counter) or 0
 
 
 def max_unavailable(workload: Object) -> int:
-    """How many of the desired pods a rollout may take down at once (percentages as the controllers round them)."""
+    """Return how many pods a rollout may make unavailable, rounding percentages as the controllers do."""
     desired = desired_pods(workload)
     if fields.text(workload, "kind") == "Deployment":
         if fields.text(workload, "spec", "strategy", "type") == "Recreate":
             return desired
         rolling = fields.mapping(workload, "spec", "strategy", "rollingUpdate")
-        surge = _share(rolling.get("maxSurge", "25%"), desired, up=True)
-        down = _share(rolling.get("maxUnavailable", "25%"), desired, up=False)
+        surge = _resolve_int_or_percent(rolling.get("maxSurge", "25%"), desired, up=True)
+        down = _resolve_int_or_percent(rolling.get("maxUnavailable", "25%"), desired, up=False)
         return max(down, 1) if surge == 0 else down
     rolling = fields.mapping(workload, "spec", "updateStrategy", "rollingUpdate")
-    if _share(rolling.get("maxSurge", 0), desired, up=True):
-        return _share(rolling.get("maxUnavailable", 0), desired, up=False)
-    return max(1, _share(rolling.get("maxUnavailable", 1), desired, up=True))
+    if _resolve_int_or_percent(rolling.get("maxSurge", 0), desired, up=True):
+        return _resolve_int_or_percent(rolling.get("maxUnavailable", 0), desired, up=False)
+    return max(1, _resolve_int_or_percent(rolling.get("maxUnavailable", 1), desired, up=True))
 
 
 def risk_of_rollout(workload: Object) -> Risk:
-    """Low while other pods serve meanwhile, Medium when none may be left.
+    """Return Low if some pods keep serving during a rollout, otherwise Medium.
 
-    Told from the spec alone: a step must not change while pods come and go. A DaemonSet's node has no other pod.
+    Only the spec is used, so that the step does not change with pod state. A DaemonSet needs surge to be Low, since
+    each node has just one pod.
     """
     if fields.text(workload, "kind") == "DaemonSet":
         surge = fields.value(workload, "spec", "updateStrategy", "rollingUpdate", "maxSurge")
@@ -67,11 +68,11 @@ def risk_of_rollout(workload: Object) -> Risk:
     return Risk.MEDIUM if max_unavailable(workload) >= max(1, desired_pods(workload)) else Risk.LOW
 
 
-def _share(written: object, of: int, *, up: bool) -> int:
-    """An int-or-percent field as a number of pods; what cannot be read is all of them."""
-    if isinstance(written, int) and not isinstance(written, bool):
-        return min(written, of)
-    if isinstance(written, str) and written.endswith("%") and written[:-1].isascii() and written[:-1].isdigit():
-        percent = int(written[:-1])
-        return min(of, (of * percent + 99) // 100 if up else of * percent // 100)
-    return of
+def _resolve_int_or_percent(value: object, total: int, *, up: bool) -> int:
+    """Convert an int-or-percent value to a pod count. An invalid value means all pods."""
+    if isinstance(value, int) and not isinstance(value, bool):
+        return min(value, total)
+    if isinstance(value, str) and value.endswith("%") and value[:-1].isascii() and value[:-1].isdigit():
+        percent = int(value[:-1])
+        return min(total, (total * percent + 99) // 100 if up else total * percent // 100)
+    return total

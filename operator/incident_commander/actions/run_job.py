@@ -1,4 +1,4 @@
-"""RunJob: a CronJob's Job once more, now."""
+"""RunJob: run a CronJob once, immediately."""
 
 from __future__ import annotations
 
@@ -16,24 +16,26 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
 TTL_SECONDS = 86_400
-"""A finished Job is kept so long at least: for people, and so that a restarted executor finds that it ran."""
+"""The minimum retention of the finished Job, for inspection and so that a restarted executor sees that it ran."""
 _KUBECTL_MARK = {"cronjob.kubernetes.io/instantiate": "manual"}
 
 
 class RunJob(Action):
-    """No parameters. As ``kubectl create job --from=cronjob/NAME``, under a name that the plan determines.
+    """No parameters. Like ``kubectl create job --from=cronjob/NAME``, with a name derived from the plan.
 
-    Whether work may be done twice is known to its owners only, so the CronJob has to carry the annotation
-    ``incidentcommander.io/rerun: allowed``. A suspended CronJob serves as a template for Jobs on demand.
-    The Job is kept for a day at least.
-    Medium risk: the undo deletes the Job, and what it has done until then stays done.
+    The CronJob must have the annotation ``incidentcommander.io/rerun: allowed``, because only its owners know whether
+    running twice is safe. A suspended CronJob can serve as a template. The Job is retained for at least a day. Medium
+    risk: the undo deletes the Job but cannot reverse its work.
     """
 
     name = ActionName.RUN_JOB
     kinds = frozenset({"CronJob"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses what is not rerunnable, or runs already and must not run beside itself."""
+        """Build the step that creates the Job.
+
+        Refuse if reruns are not allowed or ``concurrencyPolicy`` forbids it.
+        """
         cron_job = check(request)
         require_rerunnable(cron_job)
         policy = fields.text(cron_job, "spec", "concurrencyPolicy") or "Allow"
@@ -43,7 +45,7 @@ class RunJob(Action):
             raise Refusal(
                 "AlreadyRunning", f"Job {name} of {reference(cron_job)} is running; its concurrencyPolicy is {policy}"
             )
-        job = _job(cron_job, mark_of(request))
+        job = _build_job(cron_job, mark_of(request))
         return creation(
             request,
             job,
@@ -53,20 +55,21 @@ class RunJob(Action):
 
 
 def rerunnable(work: Object) -> bool:
-    """Whether the owners of a Job or CronJob say that it may run twice."""
+    """Return True if the Job or CronJob is annotated as safe to run twice."""
     return fields.text(work, "metadata", "annotations", ANNOTATION_RERUN) == "allowed"
 
 
 def require_rerunnable(work: Object) -> None:
-    """Raises ``Refusal`` (``NotRerunnable``) unless it is."""
+    """Raise ``Refusal`` (``NotRerunnable``) unless the Job or CronJob is annotated as safe to run twice."""
     if not rerunnable(work):
         raise Refusal(
             "NotRerunnable",
-            f"nobody says that {reference(work)} may run twice; annotate it {ANNOTATION_RERUN}=allowed if so",
+            f"{reference(work)} is not marked as safe to run twice; if it is safe, annotate it "
+            f"{ANNOTATION_RERUN}=allowed",
         )
 
 
-def _job(cron_job: Object, mark: str) -> Object:
+def _build_job(cron_job: Object, mark: str) -> Object:
     template = fields.mapping(cron_job, "spec", "jobTemplate")
     spec = copy.deepcopy(fields.mapping(template, "spec"))
     spec["ttlSecondsAfterFinished"] = max(TTL_SECONDS, fields.integer(spec, "ttlSecondsAfterFinished") or 0)

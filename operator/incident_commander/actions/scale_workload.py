@@ -1,4 +1,4 @@
-"""ScaleWorkload: another number of replicas."""
+"""ScaleWorkload: set the number of replicas."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from incident_commander.evidence.evidence import reference
 
 
 class ScaleWorkload(Action):
-    """Parameter ``replicas``. What an autoscaler controls is left to it."""
+    """Parameter ``replicas``. Refused for workloads managed by an autoscaler."""
 
     name = ActionName.SCALE_WORKLOAD
     takes = Parameters(needed=("replicas",))
     kinds = frozenset({"Deployment", "StatefulSet"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses zero, more than ``max_replicas``, less than the healthy floor, and HPAs."""
+        """Build the scale step. Refuse HPA-managed or stopped workloads, and counts outside the policy's limits."""
         target = check(request)
-        replicas, now = whole_number(request, "replicas"), desired_pods(target)
+        replicas, current = whole_number(request, "replicas"), desired_pods(target)
         hpas = related(request.situation, kinds.HORIZONTAL_POD_AUTOSCALER)
         if hpas:
             raise Refusal(
@@ -31,16 +31,16 @@ class ScaleWorkload(Action):
                 f"{reference(target)} is scaled by HorizontalPodAutoscaler {fields.name(hpas[0])}, which would undo"
                 " this; use PatchHPA on it",
             )
-        if now == 0:
-            raise Refusal("ScaledToZero", f"{reference(target)} was scaled to zero by somebody; that is left alone")
-        floor = -(-now * request.bounds.min_healthy_percent // 100)
+        if current == 0:
+            raise Refusal("ScaledToZero", f"{reference(target)} is scaled to zero, which is assumed to be intentional")
+        floor = -(-current * request.bounds.min_healthy_percent // 100)
         if replicas < max(1, floor):
             raise Refusal(
                 "BelowHealthyFloor",
                 f"{replicas} replicas are fewer than {max(1, floor)}, which is"
-                f" {request.bounds.min_healthy_percent} % of the {now} that {reference(target)} has",
+                f" {request.bounds.min_healthy_percent} % of the {current} that {reference(target)} has",
             )
-        if replicas > max(now, request.bounds.max_replicas):
+        if replicas > max(current, request.bounds.max_replicas):
             raise Refusal(
                 "AboveBound",
                 f"{replicas} replicas of {reference(target)} are more than the policy allows"
@@ -49,6 +49,6 @@ class ScaleWorkload(Action):
         return spell_out(
             request,
             values={pointer("spec", "replicas"): replicas},
-            risk=Risk.LOW if replicas > now else Risk.MEDIUM,
-            summary=f"scale {reference(target)} from {now} to {replicas} replicas",
+            risk=Risk.LOW if replicas > current else Risk.MEDIUM,
+            summary=f"scale {reference(target)} from {current} to {replicas} replicas",
         )

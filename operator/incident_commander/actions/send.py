@@ -1,4 +1,4 @@
-"""Carries one write to an API server: the executor's for good or as a dry-run, verification's as a dry-run only."""
+"""Sending one write to the API server, for the executor and for the verification agent's dry runs."""
 
 from __future__ import annotations
 
@@ -10,20 +10,20 @@ from incident_commander.ports import Cluster, Object, PatchType, Propagation
 
 
 async def look(cluster: Cluster, at: Address) -> Object | None:
-    """The object that stands there now, or None."""
+    """Get the object at the address, or None if it does not exist."""
     try:
-        found = await cluster.get(at.kind, at.namespace, at.name)
+        obj = await cluster.get(at.kind, at.namespace, at.name)
     except NotFound:
         return None
-    return at.kind.body(**found)
+    return at.kind.body(**obj)
 
 
 async def send(cluster: Cluster, write: Write, *, dry_run: bool, field_manager: str) -> Object:
-    """Ask for the write; answers the stored object (empty for one that is deleted).
+    """Send the write and return the stored object, or an empty one after a deletion.
 
-    Dependants are deleted in the background: in the foreground, a pod on a lost node would hold its Job for ever.
-    Raises ``Conflict`` when a precondition does not hold any more, and other ``ClusterError``.
-    Raises ``Refusal`` (``ValueUnavailable``) when a value that the plan withholds cannot be read again.
+    Dependants are deleted in the background; otherwise a pod on a lost node would block its Job's deletion forever.
+    Raises ``Conflict`` if a precondition fails, any other ``ClusterError``, or ``Refusal`` (``ValueUnavailable``) if a
+    withheld value cannot be read.
     """
     at = write.at
     body = await restore_values(cluster, at, write.body)

@@ -1,4 +1,4 @@
-"""SetEnv: an environment variable of one container, to a given value or back to what it was."""
+"""SetEnv: set or restore a container's environment variables."""
 
 from __future__ import annotations
 
@@ -26,12 +26,11 @@ _SECRET = re.compile(r"(?i)pass(word|wd|phrase)?|secret|token|credential|api_?ke
 
 
 class SetEnv(Action):
-    """Parameters ``container`` (needed when there are several), ``name`` and ``value``.
+    """Parameters ``container`` (required if there are several), ``name`` and ``value``.
 
-    With a value, that variable is set to it. Without, it becomes again what it was in the revision before the current
-    one; without a name, too, all variables of the container do. Everything else of the template stays as it is.
-    Values stand in plans for everyone to read: a variable that is named like a secret, or that is taken from a Secret
-    or a ConfigMap, is refused.
+    Without ``value``, the variable is restored from the previous revision. Without ``name`` either, all of the
+    container's variables are restored. The rest of the template is unchanged. Plans are widely readable, so variables
+    that are named like a secret or come from a Secret or ConfigMap are refused.
     """
 
     name = ActionName.SET_ENV
@@ -39,100 +38,105 @@ class SetEnv(Action):
     kinds = rollouts.KINDS
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses paused rollouts, and a revision before that has no such container."""
+        """Build the patch step. Refuse a paused rollout, or a restore if the previous revision lacks the container."""
         target = check(request)
         rollouts.require_rolling(target)
         name = request.parameters.get("name", "")
         if name and not _NAME.fullmatch(name):
-            raise Refusal("BadParameter", f"SetEnv: {name[:64]!r} is no name of an environment variable")
+            raise Refusal("BadParameter", f"SetEnv: {name[:64]!r} is not a valid environment variable name")
         if "value" in request.parameters and not name:
             raise Refusal("MissingParameter", "SetEnv: a value needs the name of the variable")
         if redact(request.parameters.get("value", "")) != request.parameters.get("value", ""):
             raise Refusal(
                 "LooksLikeSecret", f"SetEnv: the value for {name} contains a credential; use a Secret instead"
             )
-        place = find_container(target, request.parameters.get("container", ""))
-        where = f"container {place.name} of {reference(target)}"
+        container = find_container(target, request.parameters.get("container", ""))
+        where = f"container {container.name} of {reference(target)}"
         if "value" in request.parameters:
-            wanted = _replaced(_env(place), {"name": name, "value": request.parameters["value"]})
+            desired = _set_variable(_get_env(container), {"name": name, "value": request.parameters["value"]})
             origin = ""
         else:
             current, before = pick(request.situation)
-            wanted = _restored(_env(place), _env_of(before.template, place, target), name)
+            desired = _restore_variables(
+                _get_env(container), _get_template_env(before.template, container, target), name
+            )
             origin = f", as in revision {before.number} before revision {current.number}"
-        changed = _changed(_env(place), wanted)
+        changed = _list_changed_names(_get_env(container), desired)
         if not changed:
-            raise Refusal(Reason.NO_OP, f"the environment of {where} already is so")
-        _require_open(changed, [*_env(place), *wanted], where)
+            raise Refusal(Reason.NO_OP, f"the environment of {where} already has these values")
+        _require_plain_values(changed, [*_get_env(container), *desired], where)
         return spell_out(
             request,
-            values=_values(place, wanted),
-            pins=[place.pointer("name")],
+            values=_build_values(container, desired),
+            pins=[container.pointer("name")],
             risk=rollouts.risk_of_rollout(target),
-            summary=f"set the environment of {where}{origin}: {_said(changed, _env(place), wanted)}",
+            summary=(
+                f"set the environment of {where}{origin}: {_describe_changes(changed, _get_env(container), desired)}"
+            ),
         )
 
 
 _Env = list[dict[str, Any]]
 
 
-def _env(place: Place) -> _Env:
-    return fields.items(place.body, "env")
+def _get_env(container: Place) -> _Env:
+    return fields.items(container.body, "env")
 
 
-def _env_of(template: Mapping[str, Any], place: Place, target: Object) -> _Env:
-    key = place.path[-2]
-    found = next((c for c in fields.items(template, "spec", key) if fields.text(c, "name") == place.name), None)
-    if found is None:
-        raise Refusal("NoSuchContainer", f"the revision before had no container {place.name} in {reference(target)}")
-    return fields.items(found, "env")
+def _get_template_env(template: Mapping[str, Any], container: Place, target: Object) -> _Env:
+    key = container.path[-2]
+    previous = next((c for c in fields.items(template, "spec", key) if fields.text(c, "name") == container.name), None)
+    if previous is None:
+        raise Refusal(
+            "NoSuchContainer", f"the previous revision had no container {container.name} in {reference(target)}"
+        )
+    return fields.items(previous, "env")
 
 
-def _replaced(env: _Env, entry: dict[str, Any]) -> _Env:
+def _set_variable(env: _Env, entry: dict[str, Any]) -> _Env:
     if any(e.get("name") == entry["name"] for e in env):
         return [entry if e.get("name") == entry["name"] else e for e in env]
     return [*env, entry]
 
 
-def _restored(env: _Env, before: _Env, name: str) -> _Env:
-    """As it was before: all of it in that order, or one variable in its place."""
+def _restore_variables(env: _Env, before: _Env, name: str) -> _Env:
+    """Restore the named variable from ``before``, or the whole list if ``name`` is empty."""
     if not name:
         return before
     old = next((e for e in before if e.get("name") == name), None)
-    return _replaced(env, old) if old is not None else [e for e in env if e.get("name") != name]
+    return _set_variable(env, old) if old is not None else [e for e in env if e.get("name") != name]
 
 
-def _changed(env: _Env, wanted: _Env) -> list[str]:
-    old, new = ({str(e.get("name")): e for e in entries} for entries in (env, wanted))
+def _list_changed_names(env: _Env, desired: _Env) -> list[str]:
+    old, new = ({str(e.get("name")): e for e in entries} for entries in (env, desired))
     names = [name for name in sorted(old.keys() | new.keys()) if old.get(name) != new.get(name)]
-    return names or (["order"] if env != wanted else [])
+    return names or (["order"] if env != desired else [])
 
 
-def _require_open(changed: Sequence[str], entries: _Env, where: str) -> None:
-    """Raises ``Refusal``: ``FromReference`` or ``LooksLikeSecret``."""
+def _require_plain_values(changed: Sequence[str], entries: _Env, where: str) -> None:
+    """Raise ``Refusal`` if a changed variable uses ``valueFrom`` or is named like a secret."""
     for entry in entries:
         name = str(entry.get("name"))
         if name not in changed:
             continue
         if "valueFrom" in entry:
-            raise Refusal(
-                "FromReference", f"{name} in {where} is taken from elsewhere (valueFrom): change it there, not here"
-            )
+            raise Refusal("FromReference", f"{name} in {where} is set by valueFrom: change it at the source")
         if _SECRET.search(name):
             raise Refusal(
-                "LooksLikeSecret", f"{name} in {where} is named like a secret, and many read a plan; set it by hand"
+                "LooksLikeSecret",
+                f"{name} in {where} is named like a secret and cannot be stored in a plan; set it manually",
             )
 
 
-def _values(place: Place, wanted: _Env) -> dict[str, object]:
-    """The whole list: a variable may refer to those before it (``$(NAME)``), so that the order is part of it."""
-    return {place.pointer("env"): wanted or ABSENT}
+def _build_values(container: Place, desired: _Env) -> dict[str, object]:
+    """Replace the whole list. Order matters, because a variable can refer to earlier ones as ``$(NAME)``."""
+    return {container.pointer("env"): desired or ABSENT}
 
 
-def _said(changed: Sequence[str], env: _Env, wanted: _Env) -> str:
+def _describe_changes(changed: Sequence[str], env: _Env, desired: _Env) -> str:
     before, after = (
         {e.get("name"): mask_value(str(e.get("name")), e.get("value", "")) for e in entries}
-        for entries in (env, wanted)
+        for entries in (env, desired)
     )
     return ", ".join(
         f"{name} {before.get(name)!r} → {after[name]!r}" if name in after else f"{name} is removed" for name in changed

@@ -1,4 +1,4 @@
-"""SetResources: other limits or requests of one container; of a bare Pod in place (KEP-1287)."""
+"""SetResources: change a container's limits or requests. A bare Pod is resized in place (KEP-1287)."""
 
 from __future__ import annotations
 
@@ -31,66 +31,66 @@ class SetResources(Action):
     kinds = rollouts.KINDS | {"Pod"}
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses limits below the request or above the policy's bounds."""
+        """Build the patch step. Refuse limits below the request or above the policy's maximum."""
         target = check(request)
         in_place = fields.text(target, "kind") == "Pod"
         if in_place:
             _require_resize(request.situation)
         else:
             rollouts.require_rolling(target)
-        place = find_container(target, request.parameters.get("container", ""))
+        container = find_container(target, request.parameters.get("container", ""))
         values: dict[str, object] = {}
-        said: list[str] = []
-        for resource, most in (("memory", request.bounds.max_memory), ("cpu", request.bounds.max_cpu)):
-            for field, amount in _wanted(place, resource, request.parameters, most, target).items():
-                text = _text(resource, amount)
-                values[place.pointer("resources", field, resource)] = text
-                old = fields.text(place.body, "resources", field, resource) or "unset"
-                said.append(f"{resource} {field.removesuffix('s')} {old} → {text}")
-        if not said:
+        changes: list[str] = []
+        for resource, maximum in (("memory", request.bounds.max_memory), ("cpu", request.bounds.max_cpu)):
+            for field, amount in _compute_amounts(container, resource, request.parameters, maximum, target).items():
+                text = _format_quantity(resource, amount)
+                values[container.pointer("resources", field, resource)] = text
+                old = fields.text(container.body, "resources", field, resource) or "unset"
+                changes.append(f"{resource} {field.removesuffix('s')} {old} → {text}")
+        if not changes:
             raise Refusal("MissingParameter", f"SetResources needs one of {', '.join(self.takes.some)}")
         how = " in place (until the pod is replaced)" if in_place else ""
         return spell_out(
             request,
             values=values,
-            pins=[place.pointer("name")],
-            risk=_risk(target, place, in_place),
+            pins=[container.pointer("name")],
+            risk=_assess_risk(target, container, in_place),
             subresource="resize" if in_place else None,
-            summary=f"set resources of container {place.name} of {reference(target)}{how}: {', '.join(said)}",
+            summary=f"set resources of container {container.name} of {reference(target)}{how}: {', '.join(changes)}",
         )
 
 
-def _wanted(
-    place: Place, resource: str, parameters: Mapping[str, str], most: str, target: Object
+def _compute_amounts(
+    container: Place, resource: str, parameters: Mapping[str, str], maximum: str, target: Object
 ) -> dict[str, Decimal]:
-    """The amounts of one resource that are to be set, by field."""
-    limit = fields.quantity(place.body, "resources", "limits", resource)
-    request = fields.quantity(place.body, "resources", "requests", resource)
-    new_limit = _amount(parameters, resource, resource)
-    new_request = _amount(parameters, f"{resource}Request", resource)
+    """Return the new ``limits`` and ``requests`` quantities for one resource."""
+    limit = fields.quantity(container.body, "resources", "limits", resource)
+    request = fields.quantity(container.body, "resources", "requests", resource)
+    new_limit = _parse_amount(parameters, resource, resource)
+    new_request = _parse_amount(parameters, f"{resource}Request", resource)
     if new_limit is None and new_request is None:
         return {}
-    where = f"container {place.name} of {reference(target)}"
+    where = f"container {container.name} of {reference(target)}"
     if new_limit is not None and limit is None:
-        raise Refusal("NoLimitSet", f"{where} has no {resource} limit, so no limit is in its way; none is introduced")
+        raise Refusal("NoLimitSet", f"{where} has no {resource} limit to raise, and SetResources does not add one")
     if new_limit is not None and new_request is None and request is not None and request == limit:
         new_request = new_limit
     final_limit, final_request = new_limit or limit, new_request or request
     if final_limit is not None and final_request is not None and final_request > final_limit:
         raise Refusal(
             "BelowRequest",
-            f"{where}: {resource} limit {_text(resource, final_limit)} would be below the request"
-            f" {_text(resource, final_request)}",
+            f"{where}: {resource} limit {_format_quantity(resource, final_limit)} would be below the request"
+            f" {_format_quantity(resource, final_request)}",
         )
     for new, old in ((new_limit, limit), (new_request, request)):
-        if new is not None and new > max(_bound(most, resource), old or Decimal(0)):
+        if new is not None and new > max(_parse_maximum(maximum, resource), old or Decimal(0)):
             raise Refusal(
                 "AboveBound",
-                f"{where}: {resource} {_text(resource, new)} is more than the policy allows ({most},"
+                f"{where}: {resource} {_format_quantity(resource, new)} is more than the policy allows ({maximum},"
                 f" spec.limits.max{'CPU' if resource == 'cpu' else 'Memory'})",
             )
-    found = {"limits": new_limit, "requests": new_request}
-    return {field: amount for field, amount in found.items() if amount is not None}
+    amounts = {"limits": new_limit, "requests": new_request}
+    return {field: amount for field, amount in amounts.items() if amount is not None}
 
 
 def _require_resize(situation: Situation) -> None:
@@ -105,15 +105,15 @@ def _require_resize(situation: Situation) -> None:
         raise Refusal("PodNotRunning", f"{reference(pod)} is not running, so it cannot be resized in place")
 
 
-def _risk(target: Object, place: Place, in_place: bool) -> Risk:
+def _assess_risk(target: Object, container: Place, in_place: bool) -> Risk:
     if not in_place:
         return rollouts.risk_of_rollout(target)
-    policies = fields.items(place.body, "resizePolicy")
+    policies = fields.items(container.body, "resizePolicy")
     restarts = any(fields.text(p, "restartPolicy") == "RestartContainer" for p in policies)
     return Risk.MEDIUM if restarts else Risk.LOW
 
 
-def _amount(parameters: Mapping[str, str], name: str, resource: str) -> Decimal | None:
+def _parse_amount(parameters: Mapping[str, str], name: str, resource: str) -> Decimal | None:
     if name not in parameters:
         return None
     try:
@@ -122,18 +122,18 @@ def _amount(parameters: Mapping[str, str], name: str, resource: str) -> Decimal 
         raise Refusal("BadParameter", f"SetResources: {name}: {error}") from error
     if amount <= 0:
         raise Refusal("BadParameter", f"SetResources: {name} is {parameters[name]!r}; it must be more than zero")
-    return parse_quantity(_text(resource, amount))
+    return parse_quantity(_format_quantity(resource, amount))
 
 
-def _bound(text: str, resource: str) -> Decimal:
+def _parse_maximum(text: str, resource: str) -> Decimal:
     try:
         return parse_quantity(text)
     except ValueError as error:
-        raise Refusal("BadBound", f"the policy's bound for {resource} cannot be read: {error}") from error
+        raise Refusal("BadBound", f"the policy's {resource} maximum is invalid: {error}") from error
 
 
-def _text(resource: str, amount: Decimal) -> str:
-    """As the API server would store it."""
+def _format_quantity(resource: str, amount: Decimal) -> str:
+    """Format a quantity as the API server would store it."""
     if resource == "cpu":
         return format_cpu(amount)
     return format_memory(int(amount.to_integral_value(ROUND_CEILING)))

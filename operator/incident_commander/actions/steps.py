@@ -1,4 +1,4 @@
-"""What all actions share: refusing what they cannot act on, and spelling a step out."""
+"""Request validation and step construction shared by all actions."""
 
 from __future__ import annotations
 
@@ -19,27 +19,27 @@ from incident_commander.ports import Object
 
 
 def check(request: StepRequest) -> Object:
-    """The target, if the action may look at it at all.
+    """Validate the request and return its target.
 
-    Raises ``Refusal``: ``KindNotSupported``, ``UnknownParameter`` or ``TargetTerminating``.
+    Raises ``Refusal`` (``KindNotSupported``, ``UnknownParameter`` or ``TargetTerminating``).
     """
     action, target = request.action, request.situation.target
     kind = fields.text(target, "kind")
     custom = custom_kind(fields.text(target, "apiVersion"), kind) is not None
     if (custom and not action.on_any_kind) or (not custom and kind not in action.kinds):
-        wanted = ", ".join(sorted(action.kinds))
-        raise Refusal("KindNotSupported", f"{action.name} acts on {wanted}; {reference(target)} is none of them")
+        supported = ", ".join(sorted(action.kinds))
+        raise Refusal("KindNotSupported", f"{action.name} acts on {supported}; {reference(target)} is none of them")
     unknown = sorted(set(request.parameters) - set(action.takes.known))
     if unknown:
         allowed = ", ".join(action.takes.known) or "none"
-        raise Refusal("UnknownParameter", f"{action.name} has no parameter {unknown[0]!r}; it knows: {allowed}")
+        raise Refusal("UnknownParameter", f"{action.name} has no parameter {unknown[0]!r}; valid parameters: {allowed}")
     if fields.text(target, "metadata", "deletionTimestamp"):
         raise Refusal("TargetTerminating", f"{reference(target)} is being deleted")
     return target
 
 
 def required(request: StepRequest, name: str) -> str:
-    """A parameter that must be given. Raises ``Refusal`` (``MissingParameter``)."""
+    """Return a required parameter, or raise ``Refusal`` (``MissingParameter``)."""
     value = request.parameters.get(name, "")
     if not value:
         raise Refusal("MissingParameter", f"{request.action.name} needs the parameter {name!r}")
@@ -47,7 +47,7 @@ def required(request: StepRequest, name: str) -> str:
 
 
 def whole_number(request: StepRequest, name: str) -> int:
-    """A parameter that is a count. Raises ``Refusal`` (``MissingParameter``, ``BadParameter``)."""
+    """Return a non-negative integer parameter, or raise ``Refusal`` (``MissingParameter``, ``BadParameter``)."""
     text = required(request, name)
     if not (text.isascii() and text.isdigit() and len(text) < 10):
         raise Refusal("BadParameter", f"{request.action.name}: {name} is {text!r}; write a whole number, for example 3")
@@ -55,14 +55,14 @@ def whole_number(request: StepRequest, name: str) -> int:
 
 
 def related(situation: Situation, kind: Kind) -> Sequence[Object]:
-    """Related objects of a kind. Raises ``Refusal`` (``NotObserved``) when nobody looked for them."""
+    """Return the related objects of a kind. Raises ``Refusal`` (``NotObserved``) if they were not read."""
     if kind.resource not in situation.related:
         raise Refusal("NotObserved", f"the {kind.resource} of {reference(situation.target)} were not read")
     return situation.related[kind.resource]
 
 
 def written(request: StepRequest, verb: Verb, **how: Any) -> Step:
-    """The step that was asked for, with the fields of ``Step`` that the action has decided."""
+    """Build a redacted step from the request and the ``Step`` fields in ``how``."""
     step = Step(
         name=request.step_name,
         action=request.action.name,
@@ -83,23 +83,23 @@ def spell_out(
     pins: Sequence[str] = (),
     subresource: str | None = None,
 ) -> Step:
-    """The step that gives fields the wanted ``values``, by JSON Pointer: operations, pre-image and undo of each.
+    """Build a patch step, with pre-image and undo, that sets ``values`` by JSON Pointer.
 
-    ``pins`` are fields that must stay as they are because the paths depend on them (the name of the container at an
-    index). Raises ``Refusal``: ``NothingToChange``, or that a field cannot be recorded.
+    ``pins`` are fields that must not change because the paths depend on them, such as the name of the container at an
+    index. Raises ``Refusal`` if there is nothing to change or a field cannot be recorded.
     """
     target = request.situation.target
-    made = changes(target, values)
-    if not made.operations:
-        raise Refusal(Reason.NO_OP, f"{reference(target)} already is as {request.action.name} would make it")
-    recorded = [*(field_value(target, path) for path in pins), *made.pre_image]
+    diff = changes(target, values)
+    if not diff.operations:
+        raise Refusal(Reason.NO_OP, f"{request.action.name} would not change {reference(target)}")
+    recorded = [*(field_value(target, path) for path in pins), *diff.pre_image]
     return written(
         request,
         Verb.PATCH,
         subresource=subresource,
-        operations=made.operations,
+        operations=diff.operations,
         pre_image=list({field.path: field for field in recorded}.values()),
-        undo=Undo(possible=True, operations=made.undo),
+        undo=Undo(possible=True, operations=diff.undo),
         risk=risk,
         summary=summary[:1024],
     )

@@ -1,4 +1,4 @@
-"""SuspendCronJob: no new Jobs; those that run go on."""
+"""SuspendCronJob: stop scheduling new Jobs. Running Jobs continue."""
 
 from __future__ import annotations
 
@@ -10,17 +10,17 @@ from incident_commander.evidence.evidence import reference
 
 
 class SuspendCronJob(Action):
-    """No parameters. Medium risk: work that is due is not done until somebody resumes it."""
+    """No parameters. Medium risk: scheduled work does not run until the CronJob is resumed."""
 
     name = ActionName.SUSPEND_CRON_JOB
     kinds = frozenset({"CronJob"})
 
     def step(self, request: StepRequest) -> Step:
-        """See ``Action``."""
+        """Build the step that sets ``spec.suspend``."""
         target = check(request)
         return spell_out(
             request,
             values={pointer("spec", "suspend"): True},
             risk=Risk.MEDIUM,
-            summary=f"suspend {reference(target)}: no new Jobs until somebody resumes it",
+            summary=f"suspend {reference(target)}: no new Jobs until it is resumed",
         )

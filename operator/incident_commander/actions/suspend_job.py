@@ -1,4 +1,4 @@
-"""SuspendJob: the pods of a running Job end, as in a drain; the Job stays, and goes on when it is resumed."""
+"""SuspendJob: terminate a running Job's pods until the Job is resumed."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from incident_commander.evidence.storage import has_claims
 from incident_commander.evidence.trim import notes
 from incident_commander.ports import Object
 
-_UNDISTURBED = {
+_DO_NOT_DISRUPT = {
     "cluster-autoscaler.kubernetes.io/safe-to-evict": "false",
     "karpenter.sh/do-not-disrupt": "true",
 }
 """https://github.com/kubernetes/autoscaler/blob/master/cluster-autoscaler/FAQ.md, https://karpenter.sh/docs/concepts/disruption/"""
-_WARNS = re.compile(
+_WARNING_PATTERN = re.compile(
     r"\b(?:do not|don't|never|must not|cannot) (?:be )?(?:interrupt|stop|suspend|kill|delete|cancel|re-?run|restart)"
     r"|\bnot (?:idempotent|safe|resumable)|\bmust (?:finish|complete)",
     re.IGNORECASE,
@@ -32,41 +32,46 @@ _WARNS = re.compile(
 
 
 class SuspendJob(Action):
-    """No parameters. Only of a Job that Kubernetes would itself start again after losing its pod (``backoffLimit``
-    above 0), or that carries ``incidentcommander.io/rerun: allowed``.
+    """No parameters. Only for Jobs that are safe to restart.
 
-    Never of one that migrates, has claims, is a hook of Helm, belongs to a controller, or whose annotations ask to
-    leave it alone. Medium risk: the undo resumes it, and its pods begin anew.
+    The Job must have a ``backoffLimit`` above 0 or the annotation ``incidentcommander.io/rerun: allowed``. Refused for
+    migrations, Helm hooks, and Jobs that have claims, a controller or a do-not-disrupt annotation. Medium risk: the
+    undo resumes the Job, and its pods start from the beginning.
     """
 
     name = ActionName.SUSPEND_JOB
     kinds = frozenset({"Job"})
 
     def step(self, request: StepRequest) -> Step:
-        """https://kubernetes.io/docs/concepts/workloads/controllers/job/#suspending-a-job."""
+        """Build the step that sets ``spec.suspend``.
+
+        See https://kubernetes.io/docs/concepts/workloads/controllers/job/#suspending-a-job.
+        """
         job = check(request)
         if finished_at(job) is not None:
-            raise Refusal("JobComplete", f"{reference(job)} has ended; it is in nobody's way")
-        if why := _undisturbed(job):
-            raise Refusal("NotInterruptible", f"{reference(job)} {why}: whether it may be stopped, its owners know")
+            raise Refusal("JobComplete", f"{reference(job)} has already finished")
+        if obstacle := _find_suspend_obstacle(job):
+            raise Refusal("NotInterruptible", f"{reference(job)} {obstacle}: ask its owners whether it can be stopped")
         return spell_out(
             request,
             values={pointer("spec", "suspend"): True},
             risk=Risk.MEDIUM,
-            summary=f"suspend {reference(job)}: its pods end, and begin anew when somebody resumes it",
+            summary=f"suspend {reference(job)}: its pods are terminated, and restart when it is resumed",
         )
 
 
-def _undisturbed(job: Object) -> str:
-    """Why it is left to run; empty where nothing says so."""
-    own, of_pods = (fields.strings(job, *at, "metadata", "annotations") for at in ((), ("spec", "template")))
-    once = fields.integer(job, "spec", "backoffLimit") == 0 or fields.mapping(job, "spec", "podFailurePolicy")
+def _find_suspend_obstacle(job: Object) -> str:
+    """Return why the Job must not be interrupted, or an empty string."""
+    annotations, pod_annotations = (
+        fields.strings(job, *at, "metadata", "annotations") for at in ((), ("spec", "template"))
+    )
+    may_not_retry = fields.integer(job, "spec", "backoffLimit") == 0 or fields.mapping(job, "spec", "podFailurePolicy")
     reasons = {
         "migrates data": migrates(job),
         "has claims": has_claims(job),
-        "is a part of other work": controller(job) is not None or "helm.sh/hook" in own,
-        "asks not to be disturbed": any(of_pods.get(key) == value for key, value in _UNDISTURBED.items())
-        or any(_WARNS.search(note) for _, _, note in notes(job)),
-        "is not tried again after every failure": once and not rerunnable(job),
+        "has a controller or is a Helm hook": controller(job) is not None or "helm.sh/hook" in annotations,
+        "is marked do-not-disrupt": any(pod_annotations.get(key) == value for key, value in _DO_NOT_DISRUPT.items())
+        or any(_WARNING_PATTERN.search(note) for _, _, note in notes(job)),
+        "is not retried after every failure": may_not_retry and not rerunnable(job),
     }
-    return next((why for why, holds in reasons.items() if holds), "")
+    return next((reason for reason, applies in reasons.items() if applies), "")

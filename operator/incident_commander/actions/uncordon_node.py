@@ -1,4 +1,4 @@
-"""UncordonNode: a node that has recovered takes new pods again."""
+"""UncordonNode: make a recovered node schedulable again."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ from incident_commander.ports import Object
 
 
 class UncordonNode(Action):
-    """Parameter ``cordonedBy``: ``us`` (default; only what the executor itself cordoned) or ``anyone``.
+    """Parameter ``cordonedBy``: ``us`` (the default: only nodes that the executor cordoned) or ``anyone``.
 
-    Who cordoned a node stands in ``metadata.managedFields``: a person who drains a node for maintenance must
-    not find it in use again.
+    The author is read from ``metadata.managedFields``, so a node drained for maintenance stays cordoned.
     """
 
     name = ActionName.UNCORDON_NODE
@@ -28,34 +27,34 @@ class UncordonNode(Action):
     kinds = frozenset({"Node"})
 
     def step(self, request: StepRequest) -> Step:
-        """Refuses nodes that are not ready, under pressure, or cordoned by somebody else."""
+        """Build the uncordon step. Refuse a node that is not ready, under pressure or cordoned by another manager."""
         node = check(request)
         by = request.parameters.get("cordonedBy", "us")
         if by not in ("us", "anyone"):
             raise Refusal("BadParameter", f"UncordonNode: cordonedBy is {by!r}; write us or anyone")
         if not fields.flag(node, "spec", "unschedulable"):
             raise Refusal(Reason.NO_OP, f"{reference(node)} is not cordoned")
-        bad = [p for p in PRESSURES if fields.condition(node, p).get("status") == "True"]
-        if fields.condition(node, "Ready").get("status") != "True" or bad:
-            why = ", ".join(bad) or "not ready"
-            raise Refusal("NodeNotHealthy", f"{reference(node)} is {why}: it stays cordoned")
+        pressures = [p for p in PRESSURES if fields.condition(node, p).get("status") == "True"]
+        if fields.condition(node, "Ready").get("status") != "True" or pressures:
+            problem = ", ".join(pressures) or "not ready"
+            raise Refusal("NodeNotHealthy", f"{reference(node)} is {problem}: it stays cordoned")
         if by == "us" and not cordoned_by_us(node):
             raise Refusal(
                 "CordonedBySomebodyElse",
-                f"{reference(node)} was not cordoned by this operator; ask whoever did, or kubectl uncordon"
+                f"{reference(node)} was not cordoned by this operator; find out why, then run kubectl uncordon"
                 f" {fields.name(node)}",
             )
         return spell_out(
             request,
-            # Removed, as the API server does not store a false here: it would not be found again.
+            # Remove the field: the API server omits a false value, so the write could not be confirmed.
             values={pointer("spec", "unschedulable"): ABSENT},
             risk=Risk.LOW,
-            summary=f"uncordon {reference(node)}: it is ready and takes new pods again",
+            summary=f"uncordon {reference(node)}: it is ready for new pods again",
         )
 
 
 def cordoned_by_us(node: Object) -> bool:
-    """Whether the executor wrote ``spec.unschedulable``."""
+    """Return True if the executor wrote ``spec.unschedulable``."""
     return any(
         fields.text(entry, "manager") == FIELD_MANAGER_EXECUTOR
         and "f:unschedulable" in fields.mapping(entry, "fieldsV1", "f:spec")

@@ -32,16 +32,16 @@ from incident_commander.gateway.settings import Authentication, GatewaySettings
 from incident_commander.intake.payload import Notification, parse_notification
 from incident_commander.ports import Clock, Cluster
 
-_LONGEST_TOKEN = 16384
-_LONGEST_PATH = 128
-_AGAIN_SECONDS = (0.5, 1.5)
+_MAX_TOKEN_LENGTH = 16384
+_MAX_PATH_LENGTH = 128
+_RETRY_DELAY_SECONDS = (0.5, 1.5)
 _T = TypeVar("_T")
-_LARGE = 256 * 1024
-"""Bytes of a body from which on it is parsed in a thread."""
+_LARGE_BODY_BYTES = 256 * 1024
+"""Bodies of at least this size are parsed in a thread."""
 
 
 class Gateway:
-    """One gateway: what its endpoints do."""
+    """The gateway's HTTP handlers."""
 
     def __init__(
         self,
@@ -60,80 +60,84 @@ class Gateway:
         self.refusals = RefusalLog(clock)
         self._metrics = metrics
         self.draining = False
-        """Set when the process is asked to end: not ready any more, but what comes is still taken."""
+        """Set during shutdown: readiness fails, but requests are still accepted."""
         metrics.pending_bytes.set_function(lambda: self.pending_bytes)
         metrics.pending_requests.set_function(lambda: self._admission.requests)
 
     @property
     def pending_bytes(self) -> int:
-        """Of bodies that are being read or stored."""
+        """The total size of the bodies being read or stored."""
         return self._admission.body_bytes
 
     async def alerts(self, request: Request) -> Response:
-        """Alertmanager's webhook. Answers 200 only when every alert that concerns this cluster is stored."""
+        """Receive an Alertmanager webhook. Respond with 200 only after every alert for this cluster is stored."""
         with self._metrics.seconds.time():
-            response = await self._answer(request)
+            response = await self._handle_alerts(request)
         self._metrics.requests.labels(str(response.status_code)).inc()
         return response
 
     async def healthz(self) -> Response:
-        """The process answers."""
+        """Report that the process is alive."""
         return PlainTextResponse("ok\n")
 
     async def readyz(self) -> Response:
-        """The API server answers, and knows Incidents."""
-        trouble = "the process is about to end" if self.draining else await self._readiness.trouble()
-        return PlainTextResponse(f"{trouble or 'ok'}\n", 503 if trouble else 200)
+        """Report whether the API server is reachable and serves Incidents."""
+        problem = "the process is shutting down" if self.draining else await self._readiness.trouble()
+        return PlainTextResponse(f"{problem or 'ok'}\n", 503 if problem else 200)
 
     async def metrics(self) -> Response:
-        """In Prometheus' text format."""
+        """Serve metrics in the Prometheus text format."""
         return Response(generate_latest(self._metrics.registry), media_type=CONTENT_TYPE_LATEST)
 
     async def elsewhere(self, request: Request, error: Exception) -> Response:
-        """A path or method that there is not: told like any other refusal, since alerts may be lost there."""
+        """Reject and log an unknown path or method, because it may mean that alerts are being lost."""
         status = error.status_code if isinstance(error, HTTPException) else 500
-        asked = f"{request.method} {request.url.path[:_LONGEST_PATH]}"
-        refusal = HttpRefusal(status, f"there is no {asked}; alerts go to POST {ALERTS_PATH}")
-        self.refusals.refused(refusal, _client(request), request=asked)
-        return self._refused(refusal, dict(getattr(error, "headers", None) or {}))
+        route = f"{request.method} {request.url.path[:_MAX_PATH_LENGTH]}"
+        refusal = HttpRefusal(status, f"there is no {route}; alerts go to POST {ALERTS_PATH}")
+        self.refusals.refused(refusal, _get_client_address(request), request=route)
+        return self._build_error_response(refusal, dict(getattr(error, "headers", None) or {}))
 
-    async def _answer(self, request: Request) -> Response:
+    async def _handle_alerts(self, request: Request) -> Response:
         alerts: list[Alert] = []
         try:
             with self._admission.enter() as hold:
                 async with asyncio.timeout(self._settings.deadline_seconds):
-                    user = await self._patiently(lambda: self._authenticate(request))
+                    user = await self._call_with_retry(lambda: self._authenticate(request))
                     limit, seconds = self._settings.body_limit, self._settings.body_seconds
                     body = await read_body(request, hold, limit=limit, seconds=seconds)
-                    notification = await self._parsed(body)
+                    notification = await self._parse_body(body)
                     alerts += notification.alerts
-                    return _acknowledged(
-                        await self._patiently(lambda: self._receiver.receive(notification, user, _client(request)))
+                    return _build_success_response(
+                        await self._call_with_retry(
+                            lambda: self._receiver.receive(notification, user, _get_client_address(request))
+                        )
                     )
         except (HttpRefusal, errors.InvalidPayload, errors.ClusterError, TimeoutError) as error:
-            refusal = self._refusal_of(error)
-            self.refusals.refused(refusal, _client(request), alerts=alerts)
-            return self._refused(refusal)
+            refusal = self._to_http_error(error)
+            self.refusals.refused(refusal, _get_client_address(request), alerts=alerts)
+            return self._build_error_response(refusal)
 
-    async def _parsed(self, body: Body) -> Notification:
+    async def _parse_body(self, body: Body) -> Notification:
         now = self._clock.now()
-        if len(body.data) < _LARGE:
+        if len(body.data) < _LARGE_BODY_BYTES:
             return parse_notification(body.data, now, alerts=body.alerts)
-        # Thousands of alerts: others are answered meanwhile.
+        # Parsing thousands of alerts would block other requests.
         return await asyncio.to_thread(parse_notification, body.data, now, alerts=body.alerts)
 
-    async def _patiently(self, ask: Callable[[], Awaitable[_T]]) -> _T:
-        """Again while the API server is away. What was stored before it went is not stored twice."""
-        until = self._clock.now() + timedelta(seconds=self._settings.patience_seconds)
+    async def _call_with_retry(self, call: Callable[[], Awaitable[_T]]) -> _T:
+        """Retry an idempotent call for up to ``patience_seconds`` while the API server is unavailable or
+        throttling.
+        """
+        deadline = self._clock.now() + timedelta(seconds=self._settings.patience_seconds)
         while True:
             try:
-                return await ask()
+                return await call()
             except (errors.Unavailable, errors.Throttled):
-                if self._clock.now() >= until:
+                if self._clock.now() >= deadline:
                     raise
-            await self._clock.sleep(random.uniform(*_AGAIN_SECONDS))
+            await self._clock.sleep(random.uniform(*_RETRY_DELAY_SECONDS))
 
-    def _refusal_of(self, error: Exception) -> HttpRefusal:
+    def _to_http_error(self, error: Exception) -> HttpRefusal:
         match error:
             case HttpRefusal():
                 return error
@@ -151,7 +155,7 @@ class Gateway:
             return None
         scheme, _, token = request.headers.get("authorization", "").partition(" ")
         token = token.strip()
-        if scheme.lower() != "bearer" or not token or len(token) > _LONGEST_TOKEN:
+        if scheme.lower() != "bearer" or not token or len(token) > _MAX_TOKEN_LENGTH:
             raise HttpRefusal(
                 401,
                 "no bearer token; set http_config.authorization in Alertmanager's webhook_configs to the token of a "
@@ -163,7 +167,9 @@ class Gateway:
             raise HttpRefusal(401, "the API server does not accept this token; is it expired?", close=True)
         return user
 
-    def _refused(self, refusal: HttpRefusal, headers: Mapping[str, str] = MappingProxyType({})) -> Response:
+    def _build_error_response(
+        self, refusal: HttpRefusal, headers: Mapping[str, str] = MappingProxyType({})
+    ) -> Response:
         headers = dict(headers)
         if refusal.status == 503:
             headers["Retry-After"] = str(self._settings.retry_after_seconds)
@@ -172,14 +178,14 @@ class Gateway:
         if refusal.close:
             headers["Connection"] = "close"
         content = {"error": str(refusal)} | ({"field": refusal.field} if refusal.field else {})
-        return _json(content, refusal.status, headers)
+        return _build_json_response(content, refusal.status, headers)
 
 
 class _Application(FastAPI):
-    """FastAPI, but for the webhook: its middleware would cost a storm as much again as storing an alert does."""
+    """A FastAPI application that skips middleware for the webhook, where it would double the cost per alert."""
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """As an ASGI server calls it."""
+        """Dispatch an ASGI request."""
         if scope["type"] == "http" and scope["path"] == ALERTS_PATH and scope["method"] == "POST":
             response = await self.state.gateway.alerts(Request(scope, receive))
             await response(scope, receive, send)
@@ -194,9 +200,9 @@ def create_app(
     settings: GatewaySettings,
     registry: CollectorRegistry | None = None,
 ) -> FastAPI:
-    """The gateway as an ASGI application; ``app.state.gateway`` is the ``Gateway``.
+    """Create the ASGI application. ``app.state.gateway`` is the ``Gateway``.
 
-    Raises ``ConfigurationError`` when nobody reviews tokens on an address that others can reach.
+    Raises ``ConfigurationError`` if authentication is off on a non-loopback address or does not match ``reviewer``.
     """
     settings.check()
     if (reviewer is None) != (settings.authentication is Authentication.NONE):
@@ -208,7 +214,7 @@ def create_app(
     app = _Application(title="Incident Commander gateway", version="v1", docs_url=None, redoc_url=None)
     app.state.gateway = gateway
 
-    # What is no POST gets its 405 here.
+    # POST bypasses the router; this route gives other methods a 405.
     app.add_route(ALERTS_PATH, gateway.alerts, methods=["POST"])
     for path, endpoint in (("/healthz", gateway.healthz), ("/readyz", gateway.readyz), ("/metrics", gateway.metrics)):
         app.add_api_route(path, endpoint, description=endpoint.__doc__, response_class=PlainTextResponse)
@@ -217,7 +223,7 @@ def create_app(
     return app
 
 
-def _acknowledged(receipt: Receipt) -> Response:
+def _build_success_response(receipt: Receipt) -> Response:
     alerts = [
         {"fingerprint": alert.fingerprint, "fate": settled.fate.value, "incident": settled.incident}
         for alert, settled in receipt.alerts
@@ -227,13 +233,13 @@ def _acknowledged(receipt: Receipt) -> Response:
         content["left"] = [{"fingerprint": alert.fingerprint, "reason": why.value} for alert, why in receipt.left]
     if receipt.unreadable:
         content["unreadable"] = receipt.unreadable
-    return _json(content, 200, {})
+    return _build_json_response(content, 200, {})
 
 
-def _client(request: Request) -> str:
+def _get_client_address(request: Request) -> str:
     return request.client.host if request.client is not None else "unknown"
 
 
-def _json(content: dict[str, Any], status: int, headers: dict[str, str]) -> Response:
+def _build_json_response(content: dict[str, Any], status: int, headers: dict[str, str]) -> Response:
     text = json.dumps(content, ensure_ascii=False, separators=(",", ":"))
     return Response(text.encode("utf-8", "replace"), status, headers, "application/json")

@@ -1,4 +1,4 @@
-"""Whether a bearer token may post alerts: asked of the API server, which knows all tokens and all rights."""
+"""Bearer token authentication and authorisation, delegated to the API server."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from incident_commander.gateway.settings import GatewaySettings
 from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cache import Remembered
 
-_TOKENS = 256
-_ACCESSES = 2048
-_REMEMBERED_SECONDS = 10.0
-"""How long an accepted token, and an allowed namespace, is not asked about again."""
+_MAX_CACHED_TOKENS = 256
+_MAX_CACHED_ACCESS_REVIEWS = 2048
+_CACHE_TTL_SECONDS = 10.0
+"""How long successful reviews are cached."""
 
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """Whom a token stands for. ``key`` identifies the token (its hash) and is never shown."""
+    """An authenticated user. ``key`` is the token's hash and is never displayed."""
 
     name: str
     key: str
@@ -30,33 +30,32 @@ class User:
 
 
 class ClusterReviewer:
-    """Decides who may post, by TokenReview and SubjectAccessReview.
+    """Access checks by TokenReview and SubjectAccessReview.
 
-    Only a yes is remembered, for at most 10 s; tokens by their SHA-256. Raises a ``ClusterError`` when it cannot be
-    found out.
+    Only successes are cached, for up to 10 s, keyed by the token's SHA-256. A failed API call raises ``ClusterError``.
     """
 
     def __init__(self, cluster: Cluster, clock: Clock, settings: GatewaySettings) -> None:
         self._cluster = cluster
         self._slots = asyncio.Semaphore(settings.api_concurrency)
         self._users: Remembered[str, User | None] = Remembered(
-            clock, _TOKENS, lambda user: _REMEMBERED_SECONDS if user is not None else 0.0
+            clock, _MAX_CACHED_TOKENS, lambda user: _CACHE_TTL_SECONDS if user is not None else 0.0
         )
         self._access: Remembered[tuple[str, str], bool] = Remembered(
-            clock, _ACCESSES, lambda allowed: _REMEMBERED_SECONDS if allowed else 0.0
+            clock, _MAX_CACHED_ACCESS_REVIEWS, lambda allowed: _CACHE_TTL_SECONDS if allowed else 0.0
         )
 
     async def authenticate(self, token: str) -> User | None:
-        """The user, or None when the token is not valid."""
+        """Return the token's user, or None if the token is invalid."""
         key = hashlib.sha256(token.encode("utf-8", "surrogatepass")).hexdigest()
         return await self._users.get(key, lambda: self._review_token(token, key))
 
     async def may_create(self, user: User, namespace: str) -> bool:
-        """Whether the user may create Incidents there."""
+        """Return True if the user may create Incidents in the namespace."""
         return await self._access.get((user.key, namespace), lambda: self._review_access(user, namespace))
 
     async def _review_token(self, token: str, key: str) -> User | None:
-        status = await self._ask(TOKEN_REVIEW, {"token": token})
+        status = await self._create_review(TOKEN_REVIEW, {"token": token})
         if status.get("authenticated") is not True:
             return None
         user = status.get("user") or {}
@@ -74,8 +73,8 @@ class ClusterReviewer:
             "user": user.name,
             **{name: user.review[name] for name in ("uid", "groups", "extra") if user.review.get(name)},
         }
-        return (await self._ask(SUBJECT_ACCESS_REVIEW, spec)).get("allowed") is True
+        return (await self._create_review(SUBJECT_ACCESS_REVIEW, spec)).get("allowed") is True
 
-    async def _ask(self, review: Kind, spec: dict[str, Any]) -> Mapping[str, Any]:
+    async def _create_review(self, review: Kind, spec: dict[str, Any]) -> Mapping[str, Any]:
         async with self._slots:
             return (await self._cluster.create(review, None, review.body(spec=spec))).get("status") or {}

@@ -11,15 +11,15 @@ from incident_commander.errors import ConfigurationError
 from incident_commander.settings import Address
 
 Probe = Callable[[], str]
-"""Empty when all is well, else what is wrong."""
+"""Returns an error message, or an empty string if healthy."""
 AskingProbe = Callable[[], Awaitable[str]]
-"""The same, where somebody else has to be asked."""
+"""An asynchronous ``Probe``."""
 
 
 class HealthServer:
-    """``/healthz`` (stuck?), ``/readyz`` (does it do its work?), ``/metrics``.
+    """The server for ``/healthz``, ``/readyz`` and ``/metrics``.
 
-    ``before_scrape`` brings up to date what is only counted when somebody asks.
+    ``before_scrape`` refreshes the metrics that are computed on demand.
     """
 
     def __init__(
@@ -39,20 +39,20 @@ class HealthServer:
         self._runner: web.AppRunner | None = None
 
     async def start(self) -> None:
-        """Raises ``ConfigurationError`` when the address cannot be listened on."""
+        """Start listening. Raises ``ConfigurationError`` if the address cannot be bound."""
         app = web.Application()
         app.router.add_get("/healthz", self._healthz)
         app.router.add_get("/readyz", self._readyz)
         app.router.add_get("/metrics", self._metrics)
         self._runner = web.AppRunner(app, access_log=None)
         await self._runner.setup()
-        where = self._address
+        address = self._address
         try:
-            await web.TCPSite(self._runner, where.host, where.port).start()
+            await web.TCPSite(self._runner, address.host, address.port).start()
         except OSError as error:
             await self._runner.cleanup()
             raise ConfigurationError(
-                f"INCIDENT_COMMANDER_HEALTH_BIND: cannot listen on {where.host}:{where.port} ({error.strerror}); "
+                f"INCIDENT_COMMANDER_HEALTH_BIND: cannot listen on {address.host}:{address.port} ({error.strerror}); "
                 "choose another port, for example 127.0.0.1:8082"
             ) from error
 
@@ -62,10 +62,10 @@ class HealthServer:
             await self._runner.cleanup()
 
     async def _healthz(self, _: web.Request) -> web.Response:
-        return _answer(self._alive())
+        return _build_probe_response(self._alive())
 
     async def _readyz(self, _: web.Request) -> web.Response:
-        return _answer(await self._ready())
+        return _build_probe_response(await self._ready())
 
     async def _metrics(self, _: web.Request) -> web.Response:
         if self._before_scrape is not None:
@@ -73,5 +73,5 @@ class HealthServer:
         return web.Response(body=generate_latest(self._registry), headers={"Content-Type": CONTENT_TYPE_LATEST})
 
 
-def _answer(problem: str) -> web.Response:
+def _build_probe_response(problem: str) -> web.Response:
     return web.Response(text=(problem or "ok") + "\n", status=503 if problem else 200)

@@ -1,4 +1,4 @@
-"""Answers other than 200, raised where the reason is found."""
+"""The exception for HTTP error responses."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from incident_commander.errors import IncidentCommanderError
 
 
 class HttpRefusal(IncidentCommanderError):
-    """The request is answered with ``status``; the message says what was found and what to do.
+    """An error response with a ``status`` and a message that gives the problem and the next step.
 
-    Alertmanager sends a notification again after a 5xx only; so 503, and never 429, for what may pass with time.
+    Alertmanager retries only after a 5xx, so transient errors use 503 and never 429.
     """
 
     def __init__(self, status: int, message: str, *, field: str = "", close: bool = False) -> None:
@@ -17,4 +17,4 @@ class HttpRefusal(IncidentCommanderError):
         self.field = field
         """Path of the field that is wrong, or empty."""
         self.close = close
-        """Whether the connection is of no more use: the rest of the body was not read."""
+        """Whether to close the connection, because the body was not fully read."""

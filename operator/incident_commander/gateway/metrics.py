@@ -1,4 +1,4 @@
-"""What the gateway tells Prometheus. No label has a value that comes from outside."""
+"""The gateway's Prometheus metrics. No label value comes from client input."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ class GatewayMetrics:
     """The metrics of one gateway, in a registry of its own or the given one."""
 
     def __init__(self, registry: CollectorRegistry | None = None) -> None:
-        made = self.registry = registry if registry is not None else CollectorRegistry()
-        self.requests = gateway.GATEWAY_REQUESTS.make(made)
-        self.seconds = gateway.GATEWAY_SECONDS.make(made)
-        self.alerts = gateway.GATEWAY_ALERTS.make(made)
-        self.left = gateway.GATEWAY_LEFT.make(made)
-        self.truncated = gateway.GATEWAY_TRUNCATED.make(made)
-        self.skewed = gateway.GATEWAY_SKEWED.make(made)
-        self.commits = gateway.GATEWAY_COMMITS.make(made)
-        self.commit_seconds = gateway.GATEWAY_COMMIT_SECONDS.make(made)
-        self.commit_alerts = gateway.GATEWAY_COMMIT_ALERTS.make(made)
-        self.conflicts = gateway.GATEWAY_CONFLICTS.make(made)
-        self.storm_alerts = gateway.GATEWAY_STORM_ALERTS.make(made)
-        self.storms = gateway.GATEWAY_STORMS.make(made)
-        self.pending_bytes = gateway.GATEWAY_PENDING_BYTES.make(made)
-        self.pending_requests = gateway.GATEWAY_PENDING_REQUESTS.make(made)
+        collectors = self.registry = registry if registry is not None else CollectorRegistry()
+        self.requests = gateway.GATEWAY_REQUESTS.make(collectors)
+        self.seconds = gateway.GATEWAY_SECONDS.make(collectors)
+        self.alerts = gateway.GATEWAY_ALERTS.make(collectors)
+        self.left = gateway.GATEWAY_LEFT.make(collectors)
+        self.truncated = gateway.GATEWAY_TRUNCATED.make(collectors)
+        self.skewed = gateway.GATEWAY_SKEWED.make(collectors)
+        self.commits = gateway.GATEWAY_COMMITS.make(collectors)
+        self.commit_seconds = gateway.GATEWAY_COMMIT_SECONDS.make(collectors)
+        self.commit_alerts = gateway.GATEWAY_COMMIT_ALERTS.make(collectors)
+        self.conflicts = gateway.GATEWAY_CONFLICTS.make(collectors)
+        self.storm_alerts = gateway.GATEWAY_STORM_ALERTS.make(collectors)
+        self.storms = gateway.GATEWAY_STORMS.make(collectors)
+        self.pending_bytes = gateway.GATEWAY_PENDING_BYTES.make(collectors)
+        self.pending_requests = gateway.GATEWAY_PENDING_REQUESTS.make(collectors)
         gateway.GATEWAY_REQUESTS.begin(self.requests)
         gateway.GATEWAY_ALERTS.begin(self.alerts)
         gateway.GATEWAY_LEFT.begin(self.left)

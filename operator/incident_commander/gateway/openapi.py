@@ -1,4 +1,4 @@
-"""What ``/openapi.json`` says about the webhook, whose body is read by ourselves and not by FastAPI."""
+"""The webhook's OpenAPI description, written explicitly because FastAPI does not parse its body."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ _ACKNOWLEDGED = _object(
     truncatedAlerts={"type": "integer"},
     left={
         "type": "array",
-        "description": "Alerts that are part of no Incident; absent where there are none.",
+        "description": "Alerts that were ignored. Omitted if there are none.",
         "items": _object(fingerprint=_TEXT, reason=_one_of(Left.SIGNAL, Left.OTHER_CLUSTER)),
     },
     unreadable={"type": "integer", "description": "Entries without labels, if any."},
@@ -49,7 +49,9 @@ _ALERT = _object(
 )
 _WEBHOOK: _Schema = {
     "type": "object",
-    "description": "Alertmanager's webhook. Other fields are ignored, and odd values understood where that is safe.",
+    "description": (
+        "Alertmanager's webhook. Unknown fields are ignored, and malformed values are coerced where that is safe."
+    ),
     "required": ["alerts"],
     "properties": {
         "version": _TEXT,
@@ -70,18 +72,18 @@ def _answer(description: str, schema: _Schema) -> _Schema:
 
 ANSWERS: dict[int, _Schema] = {
     200: _answer("Every alert is stored.", _ACKNOWLEDGED),
-    400: _answer("Malformed; `field` says where.", _REFUSED),
+    400: _answer("Malformed body. `field` is the path of the invalid value.", _REFUSED),
     401: _answer("No bearer token, or one that the API server does not accept.", _REFUSED),
     403: _answer("The token's user may not create Incidents in the namespace. Nothing was stored.", _REFUSED),
-    408: _answer("The body came too slowly.", _REFUSED),
+    408: _answer("Timed out reading the body.", _REFUSED),
     413: _answer("The body is too large.", _REFUSED),
     415: _answer("Not application/json.", _REFUSED),
-    503: _answer("Overloaded, or the API server does not answer: send it again after `Retry-After`.", _REFUSED),
+    503: _answer("Overloaded, or the API server is unavailable. Retry after `Retry-After`.", _REFUSED),
 }
 
 
 def describe(app: FastAPI, alerts: str) -> _Schema:
-    """The OpenAPI document; ``alerts`` describes the webhook."""
+    """Return the OpenAPI document. ``alerts`` is the webhook's description."""
     if app.openapi_schema is None:
         document = get_openapi(title=app.title, version=app.version, routes=app.routes)
         components = document.setdefault("components", {})
@@ -89,7 +91,7 @@ def describe(app: FastAPI, alerts: str) -> _Schema:
         components["securitySchemes"] = {"bearer": {"type": "http", "scheme": "bearer"}}
         body = {"application/json": {"schema": {"$ref": "#/components/schemas/Webhook"}}}
         operation = {"summary": "Alerts", "description": alerts, "requestBody": {"required": True, "content": body}}
-        answers = {str(status): answer for status, answer in ANSWERS.items()}
-        document["paths"][ALERTS_PATH] = {"post": operation | {"security": [{"bearer": []}], "responses": answers}}
+        responses = {str(status): response for status, response in ANSWERS.items()}
+        document["paths"][ALERTS_PATH] = {"post": operation | {"security": [{"bearer": []}], "responses": responses}}
         app.openapi_schema = document
     return app.openapi_schema

@@ -1,4 +1,4 @@
-"""How the gateway is set up. Every default is meant for production, behind a Service of the cluster."""
+"""Gateway settings. The defaults suit production use behind a cluster Service."""
 
 from __future__ import annotations
 
@@ -13,51 +13,52 @@ from incident_commander.intake.storm import StormLimits
 
 
 class Authentication(enum.StrEnum):
-    """Who may post alerts."""
+    """How alert senders are authenticated."""
 
     TOKEN_REVIEW = "TokenReview"
     """A bearer token whose user may create Incidents in the namespace (TokenReview, SubjectAccessReview)."""
     NONE = "None"
-    """Everybody who can connect; only on a loopback address."""
+    """No authentication. Allowed only on a loopback address."""
 
 
 @dataclass(frozen=True, slots=True)
 class GatewaySettings:
-    """Sizes in bytes, times in seconds."""
+    """The gateway's configuration. Sizes are in bytes and times in seconds."""
 
     host: str = "127.0.0.1"
     """Address to bind to; ``0.0.0.0`` in a pod."""
     port: int = 8080
     authentication: Authentication = Authentication.TOKEN_REVIEW
     operator_namespace: str = OPERATOR_NAMESPACE
-    """Where Incidents live whose alerts are about the cluster, or about a namespace that does not exist."""
+    """The namespace for Incidents about cluster-scoped objects or missing namespaces."""
     cluster_labels: Mapping[str, str] = field(default_factory=dict)
-    """By which alerts of this cluster are known where several share a sender; those of others are left."""
+    """Labels that identify this cluster's alerts when clusters share a sender. Other clusters' alerts are ignored."""
     body_limit: int = 8 * 1024 * 1024
-    """Of one POST: some 10,000 ordinary alerts. Those beyond it are counted, up to four times as many bytes."""
+    """The size limit per POST, about 10,000 alerts. Excess alerts are only counted, up to four times this size."""
     body_seconds: float = 10.0
-    """From the headers to the last byte of the body."""
+    """The timeout for reading the body."""
     deadline_seconds: float = 25.0
-    """From the headers to the answer. What is being stored then is still stored."""
+    """The timeout from headers to response. Writes in progress still complete."""
     patience_seconds: float = 10.0
-    """For how long what the API server does not take is tried again before 503 is answered. Alertmanager would come
-    again within seconds, Grafana only at its next group interval, minutes later.
+    """How long to retry the API server before responding with 503.
+
+    Alertmanager retries within seconds, but Grafana only at its next group interval, minutes later.
     """
     header_seconds: float = 10.0
-    """From the connection, or the last answer's keep-alive, to the last byte of the headers."""
+    """The timeout for reading headers, and for idle keep-alive connections."""
     requests_in_flight: int = 1024
     bytes_in_flight: int = 16 * 1024 * 1024
-    """Bodies that are being read or stored. A storm is merged into few writes, so more would only wait longer."""
+    """The total size of bodies in progress. Writes are batched, so a higher limit would only add latency."""
     retry_after_seconds: int = 5
-    """Told with 503."""
+    """The Retry-After value of 503 responses."""
     api_concurrency: int = 16
-    """Requests to the API server at a time."""
+    """The maximum number of concurrent API server requests."""
     storm: StormLimits = field(default_factory=StormLimits)
     shutdown_seconds: int = 20
-    """For POSTs that are in flight when the process is asked to end."""
+    """The grace period for in-flight requests at shutdown."""
 
     def check(self) -> None:
-        """Raises ``ConfigurationError`` when the settings are unsafe."""
+        """Raise ``ConfigurationError`` if the settings are unsafe."""
         if self.authentication is Authentication.NONE and not is_loopback(self.host):
             raise ConfigurationError(
                 f"gateway: authentication None is allowed on a loopback address only, and host is {self.host!r}; "
@@ -66,7 +67,7 @@ class GatewaySettings:
 
 
 def is_loopback(host: str) -> bool:
-    """Whether only this machine can reach the address. A host name other than ``localhost`` never counts."""
+    """Return True for a loopback IP address or ``localhost``. Other host names are not resolved."""
     if host == "localhost":
         return True
     try:

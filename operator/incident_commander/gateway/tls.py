@@ -1,4 +1,4 @@
-"""The gateway's certificate: read when it starts, and again when its files change, as cert-manager renews them."""
+"""The gateway's TLS certificate, reloaded when its files change, for example after a cert-manager renewal."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ import structlog
 
 from incident_commander.errors import ConfigurationError
 
-_LOOK_SECONDS = 30.0
+_POLL_SECONDS = 30.0
 _log = structlog.get_logger(__name__)
 
 
@@ -24,10 +24,10 @@ class TlsFiles:
 
 
 class Certificate:
-    """A context that new connections use, whatever certificate it has at the time."""
+    """An SSL context whose certificate can be replaced for new connections."""
 
     def __init__(self, files: TlsFiles) -> None:
-        """Raises ``ConfigurationError`` that names the file, and what is wrong with it."""
+        """Load the files. Raises ``ConfigurationError`` if they are missing or invalid."""
         self._files = files
         self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         self.context.minimum_version = ssl.TLSVersion.TLSv1_2
@@ -40,9 +40,9 @@ class Certificate:
             ) from error
 
     def renew(self) -> bool:
-        """Load the files if they have changed; answers whether it did. A damaged file leaves the one in use."""
+        """Reload the files if they changed, and return True on success. Invalid files leave the old certificate."""
         try:
-            if self._written() == self._loaded:
+            if self._read_mtimes() == self._loaded_mtimes:
                 return False
             self._load()
         except (OSError, ssl.SSLError) as error:
@@ -52,15 +52,15 @@ class Certificate:
         return True
 
     async def keep(self) -> None:
-        """Look for a renewed one now and then; cancel to stop."""
+        """Poll for a renewed certificate until cancelled."""
         while True:
-            await asyncio.sleep(_LOOK_SECONDS)
+            await asyncio.sleep(_POLL_SECONDS)
             self.renew()
 
     def _load(self) -> None:
-        written = self._written()
+        mtimes = self._read_mtimes()
         self.context.load_cert_chain(self._files.certificate, self._files.key)
-        self._loaded = written
+        self._loaded_mtimes = mtimes
 
-    def _written(self) -> tuple[int, int]:
+    def _read_mtimes(self) -> tuple[int, int]:
         return self._files.certificate.stat().st_mtime_ns, self._files.key.stat().st_mtime_ns

@@ -1,4 +1,4 @@
-"""Strings from outside, made to fit an Incident: bounded, printable, and saying what was cut."""
+"""Redaction, sanitising and truncation of untrusted strings to fit an Incident."""
 
 from __future__ import annotations
 
@@ -12,37 +12,37 @@ TEXT_LIMIT = 1024
 LABELS_LIMIT = 64
 ANNOTATIONS_LIMIT = 32
 ALERT_BYTES = 8 * 1024
-"""What one recorded alert may weigh; longer texts are cut shorter until it fits."""
+"""The size limit of one recorded alert. Its strings are shortened until it fits."""
 _LOOKAHEAD = 512
 """Characters scanned beyond the limit, so that a credential is recognised even if the cut divides it."""
 OMITTED_KEY = "incidentcommander.io/omitted"
-"""In the annotations of a recorded alert: which labels or annotations there was no room for."""
+"""The annotation on a recorded alert that lists the dropped labels and annotations."""
 
 _UNPRINTABLE = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ufeff\ud800-\udfff]")
-"""Control characters but tab and newline, what reorders text on a terminal, and lone surrogates."""
+"""Control characters except tab and newline, bidirectional overrides, and lone surrogates."""
 
 
 def bounded(text: str, limit: int = TEXT_LIMIT) -> str:
-    """The text without credentials and control characters (each becomes U+FFFD), cut to ``limit`` characters.
+    """Redact credentials, replace control characters with U+FFFD, and truncate to ``limit`` characters.
 
-    A cut text ends with ``…[cut N characters]``, N being how many of the original are missing.
+    Truncated text ends with ``…[cut N characters]``.
     """
     text = redact(text[: limit + _LOOKAHEAD]) + text[limit + _LOOKAHEAD :]
     if len(text) <= limit:
         return _UNPRINTABLE.sub("\ufffd", text)
-    room = limit - len(_marker(len(text)))
-    return _UNPRINTABLE.sub("\ufffd", text[:room]) + _marker(len(text) - room)
+    length = limit - len(_format_cut_marker(len(text)))
+    return _UNPRINTABLE.sub("\ufffd", text[:length]) + _format_cut_marker(len(text) - length)
 
 
 def bounded_maps(
     labels: Mapping[str, str], annotations: Mapping[str, str], *, first: Sequence[str], kept_free: int = 0
 ) -> tuple[dict[str, str], dict[str, str]]:
-    """Labels and annotations within the bounds of an Incident.
+    """Return labels and annotations trimmed to an Incident's limits.
 
-    Of too many those in ``first`` are kept, then the others by name; ``kept_free`` annotations may follow. What was
-    left out is named in the annotation ``OMITTED_KEY``.
+    Keys in ``first`` have priority, then the rest by name. ``kept_free`` annotation slots are reserved. Dropped keys
+    are listed in the annotation ``OMITTED_KEY``.
     """
-    order = {name: place for place, name in enumerate(first)}
+    order = {name: index for index, name in enumerate(first)}
 
     def rank(name: str) -> tuple[int, str]:
         return order.get(name, len(first)), name
@@ -50,17 +50,19 @@ def bounded_maps(
     ranked = sorted(labels, key=rank)
     kept_labels, omitted_labels = ranked[:LABELS_LIMIT], ranked[LABELS_LIMIT:]
     names = sorted(annotations, key=rank)
-    most = ANNOTATIONS_LIMIT - kept_free
-    room = most if not omitted_labels and len(names) <= most else most - 1
-    kept, omitted = names[:room], names[room:]
-    note = "; ".join(_left_out(omitted_labels, "labels") + _left_out(omitted, "annotations"))
+    max_annotations = ANNOTATIONS_LIMIT - kept_free
+    slots = max_annotations if not omitted_labels and len(names) <= max_annotations else max_annotations - 1
+    kept_annotations, omitted = names[:slots], names[slots:]
+    note = "; ".join(_describe_omitted(omitted_labels, "labels") + _describe_omitted(omitted, "annotations"))
     fitted_labels: dict[str, str] = {}
     fitted: dict[str, str] = {}
     for limit in (TEXT_LIMIT, 256, 64):
         fitted_labels = {
             bounded(n, min(limit, KEY_LIMIT)): bounded(hide_by_name(n, labels[n]), limit) for n in kept_labels
         }
-        fitted = {bounded(n, min(limit, KEY_LIMIT)): bounded(hide_by_name(n, annotations[n]), limit) for n in kept}
+        fitted = {
+            bounded(n, min(limit, KEY_LIMIT)): bounded(hide_by_name(n, annotations[n]), limit) for n in kept_annotations
+        }
         if note:
             fitted[OMITTED_KEY] = bounded(note, limit)
         if weight(fitted_labels, fitted) <= ALERT_BYTES:
@@ -69,13 +71,13 @@ def bounded_maps(
 
 
 def weight(*maps: Mapping[str, str]) -> int:
-    """Roughly the bytes that they take in an Incident: as UTF-8, with quotes and commas."""
+    """Estimate the maps' size in bytes as UTF-8 JSON."""
     return sum(len("".join([*texts, *texts.values()]).encode()) + 6 * len(texts) for texts in maps)
 
 
-def _left_out(names: Sequence[str], what: str) -> list[str]:
-    return [f"{len(names)} {what}: {', '.join(names)}"] if names else []
+def _describe_omitted(names: Sequence[str], noun: str) -> list[str]:
+    return [f"{len(names)} {noun}: {', '.join(names)}"] if names else []
 
 
-def _marker(count: int) -> str:
+def _format_cut_marker(count: int) -> str:
     return f"…[cut {count} characters]"

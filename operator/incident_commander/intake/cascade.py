@@ -1,8 +1,8 @@
-"""Cascades: which open Incident is the effect of which other one, by topology, time and labels.
+"""Cascade detection: finds the open Incident that caused another, from topology, timing and alert names.
 
-An effect keeps its Incident and its alerts: it only waits for its root. So a wrong decision hides nothing; it costs
-time. It is taken only where a chain of links leads from the effect to the root, both began at about the same time,
-and the effect's alerts are not about something of its own (its image, its memory, its volume).
+An effect keeps its Incident and alerts and only waits for its root, so a wrong match costs time but hides nothing. A
+match needs a dependency chain to the root, similar start times, and alerts that do not indicate a local fault such as
+an image, memory or volume problem.
 """
 
 from __future__ import annotations
@@ -16,26 +16,28 @@ from datetime import datetime, timedelta
 from incident_commander.evidence.dependencies import Link, Relation
 
 CAUSE_TOLD_LATER = timedelta(minutes=10)
-"""How much later than its effect a cause may be told: its alert rule may wait longer (``for``)."""
+"""How long after its effect a cause may fire, since its rule may have a longer ``for``."""
 CAUSE_TOLD_BEFORE = timedelta(minutes=15)
 SILENT_HOPS = 1
-"""Objects without an Incident that a chain may lead through, one after the other."""
+"""The most consecutive objects without an Incident that a chain may pass through."""
 
-_OF_ITS_OWN = re.compile(
+_LOCAL_FAULT = re.compile(
     r"oom|memory|image|pull|throttl|disk|volume|filesystem|inode|cert|quota|config|secret|rollout|generation|cpu|evict"
     r"|job(?:failed|notcompleted)|version|leak",
     re.IGNORECASE,
 )
-"""In the names of alerts: troubles that do not come from what the object calls, when all are such."""
-_EXPLAINS_ITSELF = re.compile(r"oom|image|pull|secret|config|cert|quota", re.IGNORECASE)
-"""One of these is enough: it explains the others, a crash loop for example."""
-_NOT_YET = re.compile(r"soon|near|almost|predict|fillingup|expir|overcommit|job(?:failed|notcompleted)", re.IGNORECASE)
-"""Forecasts, and what is about nothing that serves: nobody suffers from these alone."""
+"""Alert names that indicate a local fault. Called services are ruled out if all alerts match."""
+_CONCLUSIVE_LOCAL_FAULT = re.compile(r"oom|image|pull|secret|config|cert|quota", re.IGNORECASE)
+"""Alert names of which one is enough to explain the others, such as a crash loop."""
+_NO_IMPACT = re.compile(
+    r"soon|near|almost|predict|fillingup|expir|overcommit|job(?:failed|notcompleted)", re.IGNORECASE
+)
+"""Alert names for forecasts and batch Jobs, which alone do not affect other workloads."""
 
 
 @dataclass(frozen=True, slots=True)
 class Member:
-    """An open Incident. ``target``: ``Kind/namespace/name``; ``began``: its first alert; ``alerts``: their names."""
+    """An open Incident, with its target (``Kind/namespace/name``), first alert time and alert names."""
 
     key: str
     target: str
@@ -45,14 +47,14 @@ class Member:
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """``member`` is an effect of ``root``, by the chain of links from the one's target to the other's."""
+    """An Incident (``member``) caused by ``root``, with the dependency chain between their targets."""
 
     member: Member
     root: Member
     chain: tuple[Link, ...]
 
     def words(self) -> str:
-        """Why, for the Incident."""
+        """Explain the dependency and timing for the Incident's status."""
         steps = "; ".join(f"{link.effect} {link.relation.value} {link.cause} ({link.words})" for link in self.chain)
         seconds = (self.member.began - self.root.began).total_seconds()
         when = f"{abs(seconds):.0f} s {'before' if seconds >= 0 else 'after'} this one"
@@ -60,95 +62,98 @@ class Effect:
 
 
 Needs = Mapping[str, Sequence[Link]]
-"""By object, the links that lead from it to what it needs."""
+"""Each object's links to its dependencies."""
 
 
 def effect_of(member: Member, others: Iterable[Member], links: Sequence[Link] | Needs) -> Effect | None:
-    """The root that the Incident is an effect of, or None: then it is looked into by itself.
+    """Return the Incident's root cause among ``others``, or None if it should be diagnosed separately.
 
-    Of several possible roots, which are no effects themselves, the one is taken that explains most of the other
-    Incidents; among those the nearest, then the one that began at most nearly the same time.
+    A root is not itself an effect. Prefer the root that explains the most Incidents, then the shortest chain, then the
+    closest start time.
     """
     members: dict[str, Member] = {}
     for other in others:
-        held = members.get(other.target)
-        if held is None or (other.began, other.key) < (held.began, held.key):
+        earliest = members.get(other.target)
+        if earliest is None or (other.began, other.key) < (earliest.began, earliest.key):
             members[other.target] = other
     members[member.target] = member
     needs = links if isinstance(links, Mapping) else needs_of(links)
-    reached = _reached(member, members, needs)
+    reached = _find_reachable(member, members, needs)
     candidates = [(members[target], chain) for target, chain in reached.items() if _may_cause(members[target], member)]
     roots = [(root, chain) for root, chain in candidates if not _has_cause(root, member, members, needs)]
     if not roots:
         return None
-    explained = _explained([root for root, _ in roots], members, needs)
+    explained = _count_effects([root for root, _ in roots], members, needs)
     root, chain = min(
-        roots, key=lambda one: (-explained[one[0].key], len(one[1]), abs(one[0].began - member.began), one[0].key)
+        roots, key=lambda pair: (-explained[pair[0].key], len(pair[1]), abs(pair[0].began - member.began), pair[0].key)
     )
     return Effect(member, root, chain)
 
 
 def needs_of(links: Sequence[Link]) -> Needs:
-    """The links arranged for ``effect_of``: worth doing once when many Incidents are asked about."""
-    found: dict[str, list[Link]] = {}
+    """Index links by dependent object, for reuse across calls to ``effect_of``."""
+    index: dict[str, list[Link]] = {}
     for link in links:
-        found.setdefault(link.effect, []).append(link)
-    return found
+        index.setdefault(link.effect, []).append(link)
+    return index
 
 
-def _reached(start: Member, members: Mapping[str, Member], needs: Needs) -> dict[str, tuple[Link, ...]]:
-    """Targets of other Incidents that chains of links lead to, each with a shortest chain."""
-    found: dict[str, tuple[Link, ...]] = {}
-    waiting: deque[tuple[str, tuple[Link, ...], int]] = deque([(start.target, (), 0)])
+def _find_reachable(start: Member, members: Mapping[str, Member], needs: Needs) -> dict[str, tuple[Link, ...]]:
+    """Return the shortest dependency chain to each reachable target that has an Incident."""
+    chains: dict[str, tuple[Link, ...]] = {}
+    queue: deque[tuple[str, tuple[Link, ...], int]] = deque([(start.target, (), 0)])
     seen = {(start.target, 0)}
-    while waiting:
-        at, chain, silent = waiting.popleft()
-        own = members[at].alerts if at in members else frozenset[str]()
-        for link in needs.get(at, ()):
-            if link.relation is Relation.CALLS and _is_its_own(own):
+    while queue:
+        target, chain, silent = queue.popleft()
+        alerts = members[target].alerts if target in members else frozenset[str]()
+        for link in needs.get(target, ()):
+            if link.relation is Relation.CALLS and _is_local_fault(alerts):
                 continue
-            told = link.cause in members
-            hops = 0 if told else silent + 1
+            has_incident = link.cause in members
+            hops = 0 if has_incident else silent + 1
             if hops > SILENT_HOPS or (link.cause, hops) in seen or link.cause == start.target:
                 continue
             seen.add((link.cause, hops))
             further = (*chain, link)
-            if told:
-                found.setdefault(link.cause, further)
-            waiting.append((link.cause, further, hops))
-    return found
+            if has_incident:
+                chains.setdefault(link.cause, further)
+            queue.append((link.cause, further, hops))
+    return chains
 
 
-def _is_its_own(names: frozenset[str]) -> bool:
-    return any(map(_EXPLAINS_ITSELF.search, names)) or (bool(names) and all(map(_OF_ITS_OWN.search, names)))
+def _is_local_fault(names: frozenset[str]) -> bool:
+    return any(map(_CONCLUSIVE_LOCAL_FAULT.search, names)) or (bool(names) and all(map(_LOCAL_FAULT.search, names)))
 
 
 def _may_cause(cause: Member, effect: Member) -> bool:
-    if cause.alerts and all(map(_NOT_YET.search, cause.alerts)):
+    if cause.alerts and all(map(_NO_IMPACT.search, cause.alerts)):
         return False
     ahead = effect.began - cause.began
     return -CAUSE_TOLD_LATER <= ahead <= CAUSE_TOLD_BEFORE
 
 
-def _explained(roots: Sequence[Member], members: Mapping[str, Member], needs: Needs) -> Mapping[str, int]:
-    """By key of a root, how many Incidents may be its effects."""
+def _count_effects(roots: Sequence[Member], members: Mapping[str, Member], needs: Needs) -> Mapping[str, int]:
+    """Count the Incidents that each root could explain, by root key."""
     if len(roots) == 1:
         return {roots[0].key: 0}
-    found = dict.fromkeys((root.key for root in roots), 0)
+    counts = dict.fromkeys((root.key for root in roots), 0)
     for other in members.values():
-        reached = _reached(other, members, needs)
+        reached = _find_reachable(other, members, needs)
         for root in roots:
-            found[root.key] += root.target in reached and _may_cause(root, other)
-    return found
+            counts[root.key] += root.target in reached and _may_cause(root, other)
+    return counts
 
 
-def _has_cause(one: Member, member: Member, members: Mapping[str, Member], needs: Needs) -> bool:
-    """Whether it is an effect itself. Of those that need each other the one that began first is the root."""
-    for target in _reached(one, members, needs):
+def _has_cause(candidate: Member, member: Member, members: Mapping[str, Member], needs: Needs) -> bool:
+    """Return True if the candidate is itself an effect. In a dependency cycle, the earliest Incident is the root."""
+    for target in _find_reachable(candidate, members, needs):
         other = members[target]
-        if not _may_cause(other, one):
+        if not _may_cause(other, candidate):
             continue
-        if one.target in _reached(other, members, needs) and (one.began, one.key) <= (other.began, other.key):
+        if candidate.target in _find_reachable(other, members, needs) and (candidate.began, candidate.key) <= (
+            other.began,
+            other.key,
+        ):
             continue
         return True
     return False

@@ -1,4 +1,4 @@
-"""What becomes of alerts, given the Incidents that are stored: join, update, count, create, or nothing at all."""
+"""Correlation of alerts with stored Incidents: join, update, count, create or ignore."""
 
 from __future__ import annotations
 
@@ -19,32 +19,32 @@ from incident_commander.intake.skew import sent_start
 from incident_commander.ports import Object
 
 AFTERMATH = timedelta(minutes=5)
-"""How long after its end an Incident whose cause is known explains a further alert of its target.
+"""How long a terminal Incident with a known cause still absorbs new alerts about its target.
 
-Alerts of one trouble fire one after the other, as long as their ``for`` says.
+Alerts for one fault fire at different times, depending on their ``for`` durations.
 """
 
 QUIET = timedelta(minutes=10)
-"""What comes back sooner was not over: the kubelet waits for up to five minutes before it starts a container again."""
+"""An alert that returns within this time is the same fault. The kubelet's restart backoff reaches five minutes."""
 
 
 class Fate(enum.StrEnum):
-    """What became of one alert."""
+    """The outcome of correlating one alert."""
 
     CREATED = "Created"
     """Recorded in an Incident that was created for it."""
     JOINED = "Joined"
-    """Recorded in an Incident that was stored already."""
+    """Recorded in an existing Incident."""
     UPDATED = "Updated"
     """A recorded alert fires again."""
     RESOLVED = "Resolved"
-    """A recorded alert is marked as over."""
+    """A recorded alert is marked as resolved."""
     COUNTED = "Counted"
     """The Incident's list is full: counted in ``spec.omittedAlerts``."""
     UNCHANGED = "Unchanged"
     """Recorded or counted before; nothing was written."""
     ALREADY_OVER = "AlreadyOver"
-    """Told as resolved, and no Incident knew of it: nothing to do."""
+    """Arrived resolved and matches no Incident, so it is ignored."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,14 +76,14 @@ class Patch:
 
 @dataclass(slots=True)
 class Decision:
-    """``settled`` needs no write; each write settles its ``fates`` once it is stored. Keys are places in the batch."""
+    """The writes needed for a batch. Alerts are keyed by batch index; those in ``settled`` need no write."""
 
     settled: dict[int, tuple[Fate, str]] = field(default_factory=dict)
     """Fate and the Incident's ``namespace/name`` (empty for none)."""
     patches: list[Patch] = field(default_factory=list)
     create: Create | None = None
     joins: bool = False
-    """Whether alerts that were not known before are written into an Incident that is stored already."""
+    """Whether new alerts are added to an existing Incident."""
     extends_ended: bool = False
     """Whether an ended Incident takes a new firing. That is only right if ``Lane.revision`` is current."""
 
@@ -96,89 +96,91 @@ def decide(
     *,
     take_new: bool = True,
 ) -> Decision:
-    """What to write for these arrivals of one lane, so that each is recorded or counted exactly once.
+    """Return the writes that record or count each of a lane's alerts exactly once.
 
-    ``knowns``: Incidents of the lane and storms of its namespace, open and ended. ``truncated``: by group key, how
-    many alerts Alertmanager left out. ``take_new`` False: only alerts that are known already are decided about; the
-    others appear nowhere in the decision.
+    ``knowns`` are the lane's Incidents and the namespace's storm Incidents, open or terminal. ``truncated`` counts the
+    alerts that Alertmanager omitted, by group key. If ``take_new`` is False, previously unseen alerts are left out.
 
-    New alerts join the open Incident. One that has ended takes only the same alert again (same fingerprint and
-    ``startsAt``: a repeat or its resolution), none that fires although it ended as healed; and, while people have it
-    (``Known.handed_over``), another alert of the same trouble, or one of its own that had resolved: it ended with a
-    known cause, the alert began at most five minutes after the end, and is not more severe than the Incident, whose
-    severity stays. A recurrence within ``QUIET`` reopens an Incident with no fix in effect (``Known.goes_on``).
-    An ended Incident takes no new firing once its target runs another revision.
+    New alerts join the open Incident. A terminal Incident accepts repeats and resolutions of its own alerts (same
+    fingerprint and ``startsAt``), but no firing alert once it has recovered. While escalated (``Known.handed_over``)
+    with a known cause, it also accepts alerts that started within ``AFTERMATH`` of its end and are no more severe. A
+    recurrence within ``QUIET`` reopens an Incident with no fix in effect (``Known.goes_on``). A terminal Incident
+    accepts no new firing once its target runs another revision.
 
-    Whatever else fires is a new Incident, to be diagnosed. A storm that goes on after its Incident has ended, which
-    takes no diagnosis, so opens one Incident in five minutes.
+    Any other firing alert opens a new Incident. An ongoing storm therefore opens one every five minutes.
     """
     stored = [Draft.of(known, lane) for known in knowns]
     home = home_of(knowns, lane.hash)
     fresh = Draft.of(None, lane)
     counting = next((draft for draft in stored if draft.base is home and home is not None), fresh)
-    into = counting if home is not None and home.open else fresh
-    drafts = [into, *(draft for draft in stored if draft is not into)]
-    of_people = [known for known in knowns if (known.handed_over or known.goes_on) and known.lane == lane.hash]
-    ended = [draft for draft in stored if draft is not into and draft.base in of_people]
+    receiving = counting if home is not None and home.open else fresh
+    drafts = [receiving, *(draft for draft in stored if draft is not receiving)]
+    escalated = [known for known in knowns if (known.handed_over or known.goes_on) and known.lane == lane.hash]
+    ended = [draft for draft in stored if draft is not receiving and draft.base in escalated]
     if not take_new:
-        arrivals = {place: arrival for place, arrival in arrivals.items() if _is_known(arrival.alert, drafts)}
+        arrivals = {index: arrival for index, arrival in arrivals.items() if _is_known(arrival.alert, drafts)}
         truncated = {}
     for group_key, count in truncated.items():
-        if not any(_counts_truncated(draft, group_key, count) for draft in drafts):
+        if not any(_has_counted_truncated(draft, group_key, count) for draft in drafts):
             counting.omitted = counting.omitted.with_truncated(group_key, count)
-    fates = {place: _place(arrival.alert, into, drafts, ended, lane.revision) for place, arrival in arrivals.items()}
-    if into.changed:
-        # What was over before anything fired here is kept beside it, in whatever order they came.
-        over = [place for place, (fate, _) in fates.items() if fate is Fate.ALREADY_OVER]
-        fates |= {place: _place(arrivals[place].alert, into, drafts, ended, lane.revision) for place in over}
+    fates = {
+        index: _assign_alert(arrival.alert, receiving, drafts, ended, lane.revision)
+        for index, arrival in arrivals.items()
+    }
+    if receiving.changed:
+        # Record already resolved alerts alongside the firing ones, regardless of arrival order.
+        resolved = [index for index, (fate, _) in fates.items() if fate is Fate.ALREADY_OVER]
+        fates |= {
+            index: _assign_alert(arrivals[index].alert, receiving, drafts, ended, lane.revision) for index in resolved
+        }
     decision = Decision()
     for draft in drafts:
-        mine = {place: fate for place, (fate, of) in fates.items() if of is draft}
+        draft_fates = {index: fate for index, (fate, owner) in fates.items() if owner is draft}
         if draft.base is None:
             if draft.changed:
-                decision.create = _create(lane, knowns, arrivals, truncated, draft, mine)
+                decision.create = _create(lane, knowns, arrivals, truncated, draft, draft_fates)
         elif draft.changed:
-            decision.patches.append(Patch(draft.base, patch_of(draft, draft.base), mine))
+            decision.patches.append(Patch(draft.base, patch_of(draft, draft.base), draft_fates))
             decision.joins |= bool(draft.added) or draft.omitted != draft.base.omitted
-            takes_firing = any(fate in (Fate.JOINED, Fate.UPDATED, Fate.COUNTED) for fate in mine.values())
+            takes_firing = any(fate in (Fate.JOINED, Fate.UPDATED, Fate.COUNTED) for fate in draft_fates.values())
             decision.extends_ended |= takes_firing and not draft.base.open
         else:
-            decision.settled.update({place: (fate, draft.base.key) for place, fate in mine.items()})
-    decision.settled.update({place: (fate, "") for place, (fate, of) in fates.items() if of is None})
+            decision.settled.update({index: (fate, draft.base.key) for index, fate in draft_fates.items()})
+    decision.settled.update({index: (fate, "") for index, (fate, owner) in fates.items() if owner is None})
     return decision
 
 
 def _is_known(alert: Alert, drafts: Sequence[Draft]) -> bool:
-    """Whether it is recorded or counted already, or was recorded in the open Incident under an earlier start."""
-    key = _key(alert, drafts)
-    for place, draft in enumerate(drafts):
-        if _is_over_for(draft, alert):
+    """Return True if the alert is already recorded or counted, or is in the open Incident with another start time."""
+    key = _compute_firing_key(alert, drafts)
+    for index, draft in enumerate(drafts):
+        if _fires_after_recovery(draft, alert):
             continue
         state = draft.state_of(alert.fingerprint)
-        if draft.omitted.holds(key) or (state is not None and (place == 0 or state.starts_at == sent_start(alert))):
+        if draft.omitted.holds(key) or (state is not None and (index == 0 or state.starts_at == sent_start(alert))):
             return True
     return False
 
 
-def _is_over_for(draft: Draft, alert: Alert) -> bool:
-    """Whether the Incident ended as healed while this alert fires, or fires again: somebody has to look anew.
+def _fires_after_recovery(draft: Draft, alert: Alert) -> bool:
+    """Return True if the alert fires although the Incident ended as recovered, which needs a new Incident.
 
-    Its start tells nothing: Alertmanager keeps the old one where an alert comes back before it was taken for resolved.
+    ``startsAt`` is ignored: Alertmanager keeps the old value if an alert returns before it is marked resolved.
     """
     return alert.status is AlertStatus.FIRING and draft.base is not None and draft.base.healed
 
 
-def _same_trouble(alert: Alert, known: Known) -> bool:
-    """Whether the ended Incident explains this other alert of its target."""
+def _is_same_fault(alert: Alert, known: Known) -> bool:
+    """Return True if the terminal Incident's cause also explains this new alert."""
     if known.explained_until is None or alert.starts_at - known.explained_until > AFTERMATH:
         return False
     return highest((known.severity, severity_of(alert.labels))) is known.severity
 
 
-def _comes_back(alert: Alert, known: Known) -> bool:
-    """Whether it is one of the Incident's own that was over for minutes only: it is diagnosed again there.
+def _is_refiring(alert: Alert, known: Known) -> bool:
+    """Return True if one of the Incident's alerts fires again within ``QUIET``, which reopens the Incident.
 
-    Beside others that fire still that is so once they explain it no more.
+    If other alerts are still firing, this applies only after ``AFTERMATH`` has passed.
     """
     entry = known.alerts.get(alert.fingerprint)
     if not known.goes_on or entry is None or sent_start(alert) <= entry.starts_at:
@@ -206,8 +208,8 @@ def _is_recurrence(alert: Alert, known: Known) -> bool:
     return (recovered or another_pod) and alert.starts_at - last_activity <= QUIET
 
 
-def _place_in_ended(alert: Alert, draft: Draft, known: Known, revision: str) -> Fate | None:
-    """What an ended Incident that people have makes of an alert that it does not hold as it is; None: nothing."""
+def _assign_to_terminal(alert: Alert, draft: Draft, known: Known, revision: str) -> Fate | None:
+    """Apply a new or changed alert to an escalated Incident. Return None if the alert does not belong to it."""
     firing = alert.status is AlertStatus.FIRING
     state = draft.state_of(alert.fingerprint)
     if firing and not known.covers_revision(revision):
@@ -216,7 +218,7 @@ def _place_in_ended(alert: Alert, draft: Draft, known: Known, revision: str) -> 
     if firing and state is None and _is_recurrence(alert, known) and draft.has_capacity(alert):
         draft.record(alert)
         return Fate.JOINED
-    if firing and _comes_back(alert, known):
+    if firing and _is_refiring(alert, known):
         draft.update(alert)
         return Fate.UPDATED
     if not known.handed_over:
@@ -224,25 +226,28 @@ def _place_in_ended(alert: Alert, draft: Draft, known: Known, revision: str) -> 
     if state is not None and sent_start(alert) < state.starts_at:
         return Fate.UNCHANGED
     if state is not None and state.firing and not firing:
-        # Its entry keeps its start: what begins later is not what was diagnosed.
+        # Keep the recorded start time, because a later firing is not the one that was diagnosed.
         draft.resolve(alert.model_copy(update={"starts_at": state.starts_at}))
         return Fate.RESOLVED
-    if not firing or not _same_trouble(alert, known):
+    if not firing or not _is_same_fault(alert, known):
         return None
     if state is None:
         return Fate.JOINED if draft.record(alert) else Fate.COUNTED
     if not state.firing:
-        draft.update(alert)  # it was over for as long as the fix was tried
+        draft.update(alert)  # it resolved only while the fix was applied
         return Fate.UPDATED
     return None
 
 
-def _place(
+def _assign_alert(
     alert: Alert, into: Draft, drafts: Sequence[Draft], ended: Sequence[Draft], revision: str
 ) -> tuple[Fate, Draft | None]:
-    """Put the alert into a draft. ``drafts`` begins with ``into``, which new alerts join; people have ``ended``."""
-    if (again := _place_again(alert, drafts, revision)) is not None:
-        return again
+    """Assign the alert to a draft and return the outcome.
+
+    ``drafts`` starts with ``into``, which receives new alerts. ``ended`` are the escalated Incidents.
+    """
+    if (repeat := _assign_repeat(alert, drafts, revision)) is not None:
+        return repeat
     firing = alert.status is AlertStatus.FIRING
     recorded = into.state_of(alert.fingerprint)
     if recorded is not None:
@@ -252,7 +257,7 @@ def _place(
         return (Fate.UPDATED if firing else Fate.RESOLVED), into
     if into.base is None:
         for draft in ended:
-            if draft.base is not None and (fate := _place_in_ended(alert, draft, draft.base, revision)) is not None:
+            if draft.base is not None and (fate := _assign_to_terminal(alert, draft, draft.base, revision)) is not None:
                 return fate, draft
         if not firing and not into.changed:
             return Fate.ALREADY_OVER, None
@@ -261,12 +266,12 @@ def _place(
     return Fate.COUNTED, into
 
 
-def _place_again(alert: Alert, drafts: Sequence[Draft], revision: str) -> tuple[Fate, Draft] | None:
-    """What becomes of an alert that was told before with the same start; None for one that was not."""
+def _assign_repeat(alert: Alert, drafts: Sequence[Draft], revision: str) -> tuple[Fate, Draft] | None:
+    """Apply an alert already seen with the same start time. Return None for any other alert."""
     firing = alert.status is AlertStatus.FIRING
-    key = _key(alert, drafts)
+    key = _compute_firing_key(alert, drafts)
     for draft in drafts:
-        if _is_over_for(draft, alert):
+        if _fires_after_recovery(draft, alert):
             continue
         state = draft.state_of(alert.fingerprint)
         if state is not None and state.starts_at == sent_start(alert):
@@ -287,13 +292,13 @@ def _place_again(alert: Alert, drafts: Sequence[Draft], revision: str) -> tuple[
     return None
 
 
-def _key(alert: Alert, drafts: Sequence[Draft]) -> bytes:
-    """What the alert is counted under; empty where nothing is counted yet."""
+def _compute_firing_key(alert: Alert, drafts: Sequence[Draft]) -> bytes:
+    """Return the alert's deduplication key, or empty bytes if no draft has omitted alerts."""
     counting = any(draft.omitted.firings for draft in drafts)
     return firing_key(alert.fingerprint, sent_start(alert)) if counting else b""
 
 
-def _counts_truncated(draft: Draft, group_key: str, count: int) -> bool:
+def _has_counted_truncated(draft: Draft, group_key: str, count: int) -> bool:
     return draft.omitted.with_truncated(group_key, count) is draft.omitted
 
 
@@ -305,7 +310,7 @@ def _create(
     draft: Draft,
     fates: dict[int, Fate],
 ) -> Create:
-    """The Incident is named after its first firing alert; after its first where only truncated ones may be firing."""
+    """Build a new Incident, named after its earliest firing alert, or its earliest alert if none is firing."""
     firing = [a for p, a in arrivals.items() if p in fates and a.alert.status is AlertStatus.FIRING]
     candidates = firing or list(arrivals.values())
     lead = min(candidates, key=lambda arrival: (sent_start(arrival.alert), arrival.alert.fingerprint))

@@ -1,4 +1,4 @@
-"""Which Incident alerts belong to: all alerts of one lane share one open Incident."""
+"""Lanes, the correlation keys of alerts. All alerts of one lane share one open Incident."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from incident_commander.intake.naming import labels_hash, storm_hash, target_has
 
 @dataclass(frozen=True, slots=True)
 class Lane:
-    """``namespace`` is where its Incidents live; ``hash`` is their label ``incidentcommander.io/target``."""
+    """A correlation key: the Incidents' namespace and their ``incidentcommander.io/target`` label (``hash``)."""
 
     namespace: str
     hash: str
@@ -23,17 +23,17 @@ class Lane:
 
     @classmethod
     def of_target(cls, namespace: str, target: TargetRef) -> Lane:
-        """Alerts about one object."""
+        """Return the lane for alerts about one object."""
         return cls(namespace, target_hash(target), target)
 
     @classmethod
     def of_labels(cls, namespace: str, labels: Mapping[str, str]) -> Lane:
-        """An alert that names no target. Whoever grouped it with others did not say that they are one trouble."""
+        """Return the lane for an alert without a target. Its Alertmanager group does not imply a shared fault."""
         return cls(namespace, labels_hash(namespace, labels))
 
     @classmethod
     def of_storm(cls, namespace: str) -> Lane:
-        """Alerts that a storm's Incident stands for."""
+        """Return the lane of the namespace's storm Incident."""
         return cls(namespace, storm_hash(namespace), storm=True)
 
     @property

@@ -1,4 +1,4 @@
-"""Changes to one Incident, collected from many alerts and written at once."""
+"""Changes to one Incident, accumulated from many alerts for a single write."""
 
 from __future__ import annotations
 
@@ -24,18 +24,16 @@ from incident_commander.ports import Object
 
 ALERTS_LIMIT = 50
 STORM_ALERTS_LIMIT = 20
-"""A storm's Incident is written often, and each alert in it makes that dearer; its alerts are only a sample."""
+"""A storm Incident is written often, so it keeps only a small sample of alerts."""
 ALERTS_BYTES = 96 * 1024
-"""What the recorded alerts of an Incident may weigh together; further ones are counted."""
+"""The total size limit of an Incident's recorded alerts. Further alerts are only counted."""
 _DESCRIPTION_LIMIT = 8192
-_UNMEASURED = (
-    "Alert {}: its query failed or found no data, so nobody measured what it is about. Look at the data source."
-)
-_DESCRIBED_BY = ("description", "message", "summary")
+_UNMEASURED = "Alert {}: its query failed or found no data, so its condition was not evaluated. Check the data source."
+_DESCRIPTION_KEYS = ("description", "message", "summary")
 
 
 class AlertState(NamedTuple):
-    """What a recorded alert is compared by."""
+    """The fields by which a recorded alert is compared."""
 
     starts_at: datetime
     firing: bool
@@ -43,7 +41,7 @@ class AlertState(NamedTuple):
 
 @dataclass(slots=True)
 class Draft:
-    """What is to be changed in a stored Incident (``base``), or put into a new one (``base`` None)."""
+    """Pending changes to the stored Incident ``base``, or the content of a new one if ``base`` is None."""
 
     base: Known | None
     limit: int = ALERTS_LIMIT
@@ -58,7 +56,7 @@ class Draft:
 
     @classmethod
     def of(cls, base: Known | None, lane: Lane) -> Draft:
-        """No changes yet."""
+        """Create a draft with no changes."""
         limit = STORM_ALERTS_LIMIT if lane.storm else ALERTS_LIMIT
         return cls(base, limit) if base is None else cls(base, limit, base.omitted, base.severity)
 
@@ -70,7 +68,7 @@ class Draft:
         return bool(self.added or self.replaced or self.resolved) or self.omitted != self.base.omitted
 
     def state_of(self, fingerprint: str) -> AlertState | None:
-        """A recorded alert as it will be after the write, or None."""
+        """Return an alert's state including pending changes, or None if it is not recorded."""
         pending = self.added.get(fingerprint) or self.replaced.get(fingerprint) or self.resolved.get(fingerprint)
         if pending is not None:
             return AlertState(sent_start(pending), pending.status is AlertStatus.FIRING)
@@ -83,7 +81,7 @@ class Draft:
         return count + len(self.added) < self.limit and size + self.weight + _estimate_bytes(alert) <= ALERTS_BYTES
 
     def record(self, alert: Alert) -> bool:
-        """Put a new alert into the list, or count it when there is no room; whether it was recorded."""
+        """Add a new alert and return True. If the list is full, only count it and return False."""
         self._raise_severity(alert)
         if self.has_capacity(alert):
             self.added[alert.fingerprint] = alert
@@ -93,7 +91,7 @@ class Draft:
         return False
 
     def update(self, alert: Alert) -> None:
-        """A recorded alert as it is now, with a new ``startsAt`` or firing again."""
+        """Replace a recorded alert that has a new ``startsAt`` or is firing again."""
         self._raise_severity(alert)
         if alert.fingerprint in self.added:
             self.added[alert.fingerprint] = alert
@@ -102,13 +100,13 @@ class Draft:
             self.replaced[alert.fingerprint] = alert
 
     def resolve(self, alert: Alert) -> None:
-        """A recorded alert is over."""
+        """Mark a recorded alert as resolved."""
         for pending in (self.added, self.replaced):
             if alert.fingerprint in pending:
                 pending[alert.fingerprint] = alert
                 return
         if "endsAt" in skewed_fields(alert):
-            self.replaced[alert.fingerprint] = alert  # all of it: it says what its end was sent as
+            self.replaced[alert.fingerprint] = alert  # replace it to keep the original endsAt annotation
         else:
             self.resolved[alert.fingerprint] = alert
 
@@ -122,10 +120,10 @@ def _estimate_bytes(alert: Alert) -> int:
 
 
 def patch_of(draft: Draft, base: Known) -> list[dict[str, Any]]:
-    """JSON Patch: that it is still the Incident that was read, and open; then the changes.
+    """Build the JSON Patch for a draft, with preconditions on the Incident that was read.
 
-    Tested are the UID, the generation (every change of spec raises it) and the phase, so that status updates and
-    agents' annotations do not get in the way; the resourceVersion where the phase alone does not tell.
+    It tests the UID, generation and phase, so that status updates and agent annotations cause no conflicts. It tests
+    the resourceVersion instead if the phase or annotations are missing.
     """
     operations: list[dict[str, Any]] = [{"op": "test", "path": "/metadata/uid", "value": base.uid}]
     if base.phase and base.annotated:
@@ -139,7 +137,7 @@ def patch_of(draft: Draft, base: Known) -> list[dict[str, Any]]:
         path = f"/spec/alerts/{base.alerts[fingerprint].index}"
         operations.append({"op": "replace", "path": path, "value": alert.to_json()})
     for fingerprint, alert in draft.resolved.items():
-        operations += _resolution(alert, base.alerts[fingerprint])
+        operations += _build_resolve_operations(alert, base.alerts[fingerprint])
     operations += [{"op": "add", "path": "/spec/alerts/-", "value": a.to_json()} for a in draft.added.values()]
     if draft.severity is not base.severity:
         operations.append({"op": "add", "path": "/spec/severity", "value": draft.severity.value})
@@ -152,8 +150,8 @@ def patch_of(draft: Draft, base: Known) -> list[dict[str, Any]]:
     return operations
 
 
-def _resolution(alert: Alert, recorded: KnownAlert) -> list[dict[str, Any]]:
-    """Its status and end; and why it ended, where that was not its condition (``api.evaluation``)."""
+def _build_resolve_operations(alert: Alert, recorded: KnownAlert) -> list[dict[str, Any]]:
+    """Return the operations that set an alert's status, end time and any state reason (``api.evaluation``)."""
     path = f"/spec/alerts/{recorded.index}"
     operations: list[dict[str, Any]] = [{"op": "add", "path": f"{path}/status", "value": AlertStatus.RESOLVED.value}]
     if alert.ends_at is not None:
@@ -166,7 +164,7 @@ def _resolution(alert: Alert, recorded: KnownAlert) -> list[dict[str, Any]]:
 
 
 def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
-    """The Incident to create."""
+    """Build the body of a new Incident."""
     alerts = list(draft.added.values())
     labels = {LABEL_TARGET_HASH: lane.hash} | ({LABEL_STORM: "true"} if lane.storm else {})
     revision = {ANNOTATION_TARGET_REVISION: lane.revision} if lane.revision else {}
@@ -175,7 +173,7 @@ def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
         omitted_alerts=draft.omitted.total,
         severity=draft.severity,
         target_ref=lane.target,
-        description=_description(alerts, lane),
+        description=_build_description(alerts, lane),
         group_key=bounded(group_key, TEXT_LIMIT),
         storm=lane.storm,
     )
@@ -184,18 +182,18 @@ def incident_of(draft: Draft, lane: Lane, name: str, group_key: str) -> Object:
             "name": name,
             "namespace": lane.namespace,
             "labels": labels,
-            # Always there, so that a patch never has to make the map, which agents write to as well.
+            # Always create the map, so that a later patch cannot overwrite annotations written by agents.
             "annotations": {ANNOTATION_OMITTED: draft.omitted.to_text()} | revision,
         },
         spec=spec.to_json(),
     )
 
 
-def _description(alerts: list[Alert], lane: Lane) -> str:
+def _build_description(alerts: list[Alert], lane: Lane) -> str:
     if lane.storm:
-        return f"Alert storm in namespace {lane.namespace}: this Incident stands for all alerts above the limit."
-    told = (alert.annotations.get(key) for alert in alerts for key in _DESCRIBED_BY)
-    wrong = next((text for text in map(said_of, alerts) if text), "")
-    blind = next((_UNMEASURED.format(alert.name) for alert in alerts if not measured(alert)), "")
-    texts = (next((text for text in told if text), ""), blind, wrong)
+        return f"Alert storm in namespace {lane.namespace}: this Incident collects all alerts above the limit."
+    descriptions = (alert.annotations.get(key) for alert in alerts for key in _DESCRIPTION_KEYS)
+    skew_note = next((text for text in map(said_of, alerts) if text), "")
+    no_data_note = next((_UNMEASURED.format(alert.name) for alert in alerts if not measured(alert)), "")
+    texts = (next((text for text in descriptions if text), ""), no_data_note, skew_note)
     return bounded("\n".join(text for text in texts if text), _DESCRIPTION_LIMIT)

@@ -17,25 +17,25 @@ KEY_BYTES = 6
 
 
 def fingerprint(labels: Mapping[str, str]) -> str:
-    """What Alertmanager computes: FNV-1a (64 bit) over the sorted labels, 16 hex digits.
+    """Compute Alertmanager's fingerprint: FNV-1a (64 bit) over the sorted labels, 16 hex digits.
 
     Source: prometheus/common, model/signature.go (``labelSetToFingerprint``).
     """
     total = _OFFSET
-    for name in sorted(labels, key=_encoded):
-        for byte in _encoded(name) + _SEPARATOR + _encoded(labels[name]) + _SEPARATOR:
+    for name in sorted(labels, key=_encode):
+        for byte in _encode(name) + _SEPARATOR + _encode(labels[name]) + _SEPARATOR:
             total = (total ^ byte) * _PRIME & _MASK
     return f"{total:016x}"
 
 
 def firing_key(alert_fingerprint: str, starts_at: datetime) -> bytes:
-    """Six bytes that stand for one firing of an alert, where there is only room to count it.
+    """Return a six-byte key for one firing of an alert that is counted but not recorded.
 
-    Two of the 2,048 that an Incident remembers coincide with a probability below 10^-8.
+    The collision probability among an Incident's 2,048 keys is below 10^-8.
     """
     text = f"{alert_fingerprint}\x00{format_time(starts_at)}"
-    return hashlib.sha256(_encoded(text)).digest()[:KEY_BYTES]
+    return hashlib.sha256(_encode(text)).digest()[:KEY_BYTES]
 
 
-def _encoded(text: str) -> bytes:
+def _encode(text: str) -> bytes:
     return text.encode("utf-8", "surrogatepass")

@@ -1,4 +1,4 @@
-"""Alerts that are not ours to look into: signals for Alertmanager itself, and alerts of other clusters."""
+"""Alerts to ignore: meta-alerts such as Watchdog, and alerts from other clusters."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from incident_commander.intake.spelling import spelled, told
 
 
 class Left(enum.StrEnum):
-    """Why an alert became part of no Incident."""
+    """The reason that an alert was ignored."""
 
     SIGNAL = "Signal"
-    """It always fires, to show that alerting works, or it is there to silence others."""
+    """A meta-alert: a heartbeat that always fires, or an inhibitor of other alerts."""
     OTHER_CLUSTER = "OtherCluster"
-    """Its labels name another cluster than this one."""
+    """The labels name a different cluster."""
     UNREADABLE = "Unreadable"
     """It has neither labels nor annotations."""
 
@@ -25,30 +25,30 @@ _SIGNAL = re.compile(
     r"(prometheus|alertmanager|alerting)?(watchdog|heartbeat)|always(on|firing)|infoinhibitor|.*dead(mans?)(switch|snitch)"
 )
 _ALWAYS = re.compile(r"watchdog|heartbeat|always(on|firing)|inhibit")
-"""In the names of alerts that nobody is to be told of (``severity: none``)."""
-_LETTERS = re.compile(r"[^a-z]+")
+"""Name fragments that mark a meta-alert when combined with ``severity: none``."""
+_NON_LETTERS = re.compile(r"[^a-z]+")
 
 
 def left(alert: Alert, cluster: Mapping[str, str]) -> Left | None:
-    """Why the alert is left, or None. ``cluster``: the labels by which this cluster's are known; may be empty."""
+    """Return why the alert is ignored, or None. ``cluster`` holds this cluster's identifying labels, if any."""
     if is_signal(alert):
         return Left.SIGNAL
     return Left.OTHER_CLUSTER if is_of_other_cluster(alert.labels, cluster) else None
 
 
 def is_signal(alert: Alert) -> bool:
-    """Whether it fires to show that alerting works, or to silence others."""
-    name = _LETTERS.sub("", alert.name.lower())
+    """Return True for a heartbeat or inhibitor alert."""
+    name = _NON_LETTERS.sub("", alert.name.lower())
     if _SIGNAL.fullmatch(name):
         return True
     return alert.labels.get("severity", "").lower() == "none" and _ALWAYS.search(name) is not None
 
 
 def is_of_other_cluster(labels: Mapping[str, str], cluster: Mapping[str, str]) -> bool:
-    """Whether one of these labels has another value. An alert without them may be ours."""
+    """Return True if a cluster label has a different value. An alert without those labels is accepted."""
     for name, value in cluster.items():
-        place = spelled(name)
-        said = labels.get(name) or (told(labels, place.concept) if place is not None else "")
-        if said and said != value:
+        parsed = spelled(name)
+        actual = labels.get(name) or (told(labels, parsed.concept) if parsed is not None else "")
+        if actual and actual != value:
             return True
     return False

@@ -1,4 +1,4 @@
-"""What is kept of a stored Incident: enough to correlate by, small enough to keep many."""
+"""Compact summaries of stored Incidents, with just the fields needed for correlation."""
 
 from __future__ import annotations
 
@@ -20,22 +20,22 @@ from incident_commander.intake.skew import SENT_START, start_of
 from incident_commander.ports import Object
 
 _TERMINAL = frozenset(phase.value for phase in Phase if phase.terminal)
-_SURE = 50
-"""Confidence, in percent, from which on a cause explains more than the alert that it was found for."""
-_HANDED_OVER = frozenset({Outcome.RECOMMENDED.value, Outcome.REJECTED.value, Outcome.ROLLED_BACK.value})
+_MIN_CONFIDENCE = 50
+"""The confidence, in percent, at which a cause is also assumed to explain further alerts."""
+_UNRESOLVED_OUTCOMES = frozenset({Outcome.RECOMMENDED.value, Outcome.REJECTED.value, Outcome.ROLLED_BACK.value})
 REOPENABLE_OUTCOMES = frozenset({Outcome.RECOMMENDED, Outcome.REJECTED})
 """Outcomes of Closed Incidents that a recurrence reopens, as it reopens Escalated ones."""
 NOT_IN_EFFECT = frozenset({StepOutcome.UNDONE, StepOutcome.REFUSED, StepOutcome.NO_OP})
 """Outcomes of attempts that leave no change behind."""
 
-_OVER_UNPROVEN = frozenset({Reason.CHANGED_SINCE.value, Reason.VERIFICATION_INCONCLUSIVE.value})
-"""Why an Incident was closed whose alerts were over, though nobody calls it healed."""
-_HEALED = frozenset({Outcome.REMEDIATED.value, Outcome.PREVENTED.value, Outcome.SELF_HEALED.value})
+_UNVERIFIED_RECOVERY_REASONS = frozenset({Reason.CHANGED_SINCE.value, Reason.VERIFICATION_INCONCLUSIVE.value})
+"""Reasons for closing an Incident whose alerts resolved without a verified recovery."""
+_RECOVERED_OUTCOMES = frozenset({Outcome.REMEDIATED.value, Outcome.PREVENTED.value, Outcome.SELF_HEALED.value})
 
 
 @dataclass(frozen=True, slots=True)
 class KnownAlert:
-    """A recorded alert; ``index`` is its place in ``spec.alerts``, ``starts_at`` what it was sent with."""
+    """A recorded alert, with its index in ``spec.alerts`` and its start time as originally sent."""
 
     index: int
     starts_at: datetime
@@ -48,7 +48,7 @@ class KnownAlert:
 
 @dataclass(frozen=True, slots=True)
 class Known:
-    """A stored Incident as it was read. ``phase`` is empty before the coordinator has seen it."""
+    """A summary of a stored Incident. ``phase`` is empty until the coordinator has seen it."""
 
     namespace: str
     name: str
@@ -61,16 +61,16 @@ class Known:
     open: bool
     """Alerts may join: not ended, and not being deleted."""
     handed_over: bool
-    """Ended with people while one of its alerts still fires.
+    """Escalated or closed unresolved, with an alert still firing.
 
-    The same trouble needs no second Incident on their desk, and no second try of what did not help.
+    The same fault should cause neither a second Incident nor a retry of a failed fix.
     """
     goes_on: bool
     """Ended unresolved with no fix in effect, so a recurrence reopens it."""
     healed: bool
-    """Ended because the trouble was over: an alert that still fires is looked into by nobody."""
+    """Ended as recovered, so a firing alert needs a new Incident."""
     explained_until: datetime | None
-    """When it ended, if with a cause that is known, or as a storm, which needs none; None otherwise."""
+    """The end time, if the cause is known or the Incident is a storm. Otherwise None."""
     created: str
     alerts: Mapping[str, KnownAlert]
     """By fingerprint."""
@@ -92,7 +92,7 @@ class Known:
 
     @property
     def listens(self) -> bool:
-        """Whether an alert that is told again may be one of its own, and then opens no other Incident."""
+        """Whether the Incident can still absorb repeats of its alerts, preventing a duplicate Incident."""
         return not self.healed and (self.omitted.total > 0 or any(alert.firing for alert in self.alerts.values()))
 
     @property
@@ -102,7 +102,7 @@ class Known:
 
 
 def known_incident(obj: Object) -> Known:
-    """From the object as the API server sends it. What others made unreadable in it reads as absent."""
+    """Summarise an Incident object. Malformed fields are treated as absent."""
     meta, spec = fields.mapping(obj, "metadata"), fields.mapping(obj, "spec")
     gone = bool(meta.get("deletionTimestamp")) or LABEL_RESTORED in fields.mapping(meta, "labels")
     annotations, labels = fields.mapping(meta, "annotations"), fields.mapping(meta, "labels")
@@ -118,16 +118,18 @@ def known_incident(obj: Object) -> Known:
         lane=str(labels.get(LABEL_TARGET_HASH) or ""),
         phase=phase,
         open=not gone and phase not in _TERMINAL,
-        handed_over=not gone and _handed_over(obj, alerts or ()),
-        goes_on=not gone and _goes_on(obj),
-        healed=LABEL_RESTORED in fields.mapping(meta, "labels") or phase == Phase.RESOLVED.value or _healed(obj),
-        explained_until=_explained_until(obj) if phase in _TERMINAL else None,
+        handed_over=not gone and _is_escalated_and_firing(obj, alerts or ()),
+        goes_on=not gone and _is_reopenable(obj),
+        healed=LABEL_RESTORED in fields.mapping(meta, "labels") or phase == Phase.RESOLVED.value or _has_recovered(obj),
+        explained_until=_get_explained_end(obj) if phase in _TERMINAL else None,
         created=str(meta.get("creationTimestamp") or ""),
-        alerts=_alerts(alerts or ()),
+        alerts=_parse_alerts(alerts or ()),
         places=None if alerts is None else len(alerts),
-        weight=sum(_weight(item) for item in alerts or ()),
-        severity=_severity(spec.get("severity")),
-        omitted=Omitted.from_text(str(annotations.get(ANNOTATION_OMITTED, "{}")), _count(spec.get("omittedAlerts"))),
+        weight=sum(_estimate_bytes(item) for item in alerts or ()),
+        severity=_parse_severity(spec.get("severity")),
+        omitted=Omitted.from_text(
+            str(annotations.get(ANNOTATION_OMITTED, "{}")), _parse_count(spec.get("omittedAlerts"))
+        ),
         annotated=isinstance(meta.get("annotations"), dict),
         finished_at=fields.moment(obj, "status", "finishedAt"),
         revision="" if _has_template_fix(obj) else fields.text(annotations, ANNOTATION_TARGET_REVISION),
@@ -145,66 +147,73 @@ def _has_template_fix(obj: Object) -> bool:
     )
 
 
-def _healed(obj: Object) -> bool:
-    """Not one whose alerts fire for a harmless reason: they go on, and the same ones need no second look."""
+def _has_recovered(obj: Object) -> bool:
+    """Return True if the Incident ended as recovered.
+
+    False alarms are excluded: their alerts keep firing and should not open another Incident.
+    """
     status = fields.mapping(obj, "status")
-    reasons = {one.get("reason") for one in fields.items(status, "conditions")}
-    unproven = status.get("phase") == Phase.CLOSED.value and status.get("outcome") == Outcome.INCONCLUSIVE.value
-    if unproven:
-        return not reasons.isdisjoint(_OVER_UNPROVEN)
-    return status.get("outcome") in _HEALED and Reason.HEALTHY.value not in reasons
+    reasons = {condition.get("reason") for condition in fields.items(status, "conditions")}
+    inconclusive = status.get("phase") == Phase.CLOSED.value and status.get("outcome") == Outcome.INCONCLUSIVE.value
+    if inconclusive:
+        return not reasons.isdisjoint(_UNVERIFIED_RECOVERY_REASONS)
+    return status.get("outcome") in _RECOVERED_OUTCOMES and Reason.HEALTHY.value not in reasons
 
 
-def _goes_on(obj: Object) -> bool:
-    """As ``coordinator.phases.again`` sees it. A storm is not diagnosed."""
+def _is_reopenable(obj: Object) -> bool:
+    """Return True if a recurrence would reopen the Incident, matching the coordinator's rule. Storms never reopen."""
     status = fields.mapping(obj, "status")
     ended = status.get("phase") == Phase.ESCALATED.value or status.get("outcome") in REOPENABLE_OUTCOMES
     if fields.text(status, "problem", "recoveredAt"):
         return False  # Its pages are resolved, so another failure is a new outage.
-    acted = any(one.get("outcome") not in NOT_IN_EFFECT for one in fields.items(status, "execution", "attempts"))
-    return ended and not acted and fields.mapping(obj, "spec").get("storm") is not True and _about_it_still(status)
+    acted = any(
+        attempt.get("outcome") not in NOT_IN_EFFECT for attempt in fields.items(status, "execution", "attempts")
+    )
+    return ended and not acted and fields.mapping(obj, "spec").get("storm") is not True and _has_same_target(status)
 
 
-def _about_it_still(status: Mapping[str, Any]) -> bool:
-    """Whether what comes later is about the same object."""
+def _has_same_target(status: Mapping[str, Any]) -> bool:
+    """Return True unless the Incident's target was missing or replaced."""
     if status.get("cause") == Cause.TARGET_GONE.value:
-        return False  # there was nothing to look at: what comes later is about something that exists
-    return all(one.get("reason") != Reason.TARGET_REPLACED.value for one in fields.items(status, "conditions"))
+        return False  # a later alert may concern a newly created object
+    return all(
+        condition.get("reason") != Reason.TARGET_REPLACED.value for condition in fields.items(status, "conditions")
+    )
 
 
-def _handed_over(obj: Object, alerts: Sequence[Any]) -> bool:
+def _is_escalated_and_firing(obj: Object, alerts: Sequence[Any]) -> bool:
     status = fields.mapping(obj, "status")
     phase, outcome = status.get("phase"), status.get("outcome")
-    if not _about_it_still(status):
+    if not _has_same_target(status):
         return False
-    held = phase == Phase.ESCALATED.value or (phase == Phase.CLOSED.value and outcome in _HANDED_OVER)
-    held = held and not fields.text(status, "problem", "recoveredAt")
-    return held and any(alert.firing for alert in _alerts(alerts).values())
+    escalated = phase == Phase.ESCALATED.value or (phase == Phase.CLOSED.value and outcome in _UNRESOLVED_OUTCOMES)
+    escalated = escalated and not fields.text(status, "problem", "recoveredAt")
+    return escalated and any(alert.firing for alert in _parse_alerts(alerts).values())
 
 
-def _explained_until(obj: Object) -> datetime | None:
+def _get_explained_end(obj: Object) -> datetime | None:
     status = fields.mapping(obj, "status")
     if fields.mapping(obj, "spec").get("storm") is True:
         return fields.moment(status, "finishedAt")
     cause, confidence = status.get("cause"), status.get("confidence")
-    vague = not cause or cause == Cause.UNKNOWN.value or (isinstance(confidence, int) and confidence < _SURE)
+    vague = not cause or cause == Cause.UNKNOWN.value or (isinstance(confidence, int) and confidence < _MIN_CONFIDENCE)
     return None if vague else fields.moment(status, "finishedAt")
 
 
 def home_of(knowns: Sequence[Known], lane: str) -> Known | None:
-    """Where untold alerts of the lane are counted: the oldest open Incident, else the oldest with people."""
-    mine = [known for known in knowns if (known.open or known.handed_over) and known.lane == lane]
-    return min(mine, key=lambda known: (not known.open, known.created, known.name), default=None)
+    """Return the Incident that counts the lane's truncated alerts: the oldest open, else the oldest escalated."""
+    candidates = [known for known in knowns if (known.open or known.handed_over) and known.lane == lane]
+    return min(candidates, key=lambda known: (not known.open, known.created, known.name), default=None)
 
 
-def _alerts(listed: Sequence[Any]) -> dict[str, KnownAlert]:
-    found: dict[str, KnownAlert] = {}
+def _parse_alerts(listed: Sequence[Any]) -> dict[str, KnownAlert]:
+    alerts: dict[str, KnownAlert] = {}
     for index, item in enumerate(listed):
         entry = fields.mapping(item)
         sent = fields.mapping(entry, "annotations").get(SENT_START)
         fingerprint, starts_at = entry.get("fingerprint"), fields.moment(entry, "startsAt")
         if isinstance(fingerprint, str) and starts_at is not None:
-            found[fingerprint] = KnownAlert(
+            alerts[fingerprint] = KnownAlert(
                 index,
                 start_of(sent if isinstance(sent, str) else None, starts_at),
                 entry.get("status") != "resolved",
@@ -212,18 +221,18 @@ def _alerts(listed: Sequence[Any]) -> dict[str, KnownAlert]:
                 fields.moment(entry, "endsAt"),
                 fields.text(entry, "labels", "alertname"),
             )
-    return found
+    return alerts
 
 
-def _weight(item: Any) -> int:
+def _estimate_bytes(item: Any) -> int:
     entry = fields.mapping(item)
     texts = ({str(k): str(v) for k, v in fields.mapping(entry, name).items()} for name in ("labels", "annotations"))
     return weight(*texts) + len(str(entry.get("generatorURL") or ""))
 
 
-def _count(value: Any) -> int:
+def _parse_count(value: Any) -> int:
     return value if isinstance(value, int) and not isinstance(value, bool) and value >= 0 else 0
 
 
-def _severity(value: Any) -> Severity:
+def _parse_severity(value: Any) -> Severity:
     return Severity(value) if value in set(Severity) else Severity.INFO

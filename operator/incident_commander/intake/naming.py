@@ -1,4 +1,4 @@
-"""Names that are the same whoever makes them: of Incidents, and of what their alerts have in common."""
+"""Deterministic Incident names and correlation hashes."""
 
 from __future__ import annotations
 
@@ -14,46 +14,45 @@ _HASH_LENGTH = 10
 _LANE_HASH_LENGTH = 20
 _NOT_IN_NAMES = re.compile(r"[^a-z0-9]+")
 STORM_PREFIX = "alert-storm"
-_OF_THE_TELLING = frozenset({"severity", "prometheus", "prometheus_replica", "replica", "__replica__"})
+_IGNORED_LABELS = frozenset({"severity", "prometheus", "prometheus_replica", "replica", "__replica__"})
 
 
 def target_hash(target: TargetRef) -> str:
-    """Value of the label ``incidentcommander.io/target``: the same for every incarnation of the object."""
+    """Return the ``incidentcommander.io/target`` label value. It is unchanged if the object is recreated."""
     group = target.api_version.split("/", 1)[0] if "/" in target.api_version else ""
-    return _hashed("Target", group, target.kind, target.namespace or "", target.name)[:_LANE_HASH_LENGTH]
+    return _hash_parts("Target", group, target.kind, target.namespace or "", target.name)[:_LANE_HASH_LENGTH]
 
 
 def labels_hash(namespace: str, labels: Mapping[str, str]) -> str:
-    """The same for an alert that names no target: all that is known of what it is about are its labels.
+    """Return the correlation hash of an alert without a target.
 
-    Not the labels that one trouble has several of: its severities, and the Prometheus replicas that tell of it.
+    Severity and Prometheus replica labels are excluded, because they vary for the same fault.
     """
-    told = (text for name in sorted(labels) if name not in _OF_THE_TELLING for text in (name, labels[name]))
-    return _hashed("Labels", namespace, *told)[:_LANE_HASH_LENGTH]
+    parts = (text for name in sorted(labels) if name not in _IGNORED_LABELS for text in (name, labels[name]))
+    return _hash_parts("Labels", namespace, *parts)[:_LANE_HASH_LENGTH]
 
 
 def storm_hash(namespace: str) -> str:
-    """The same for the alert storms of a namespace."""
-    return _hashed("Storm", namespace)[:_LANE_HASH_LENGTH]
+    """Return the correlation hash of a namespace's alert storms."""
+    return _hash_parts("Storm", namespace)[:_LANE_HASH_LENGTH]
 
 
 def incident_names(prefix: str, lane_hash: str, group_key: str, starts_at: datetime, fingerprint: str) -> Iterator[str]:
-    """Names for an Incident (DNS-1123 labels), the first of them free of the fingerprint.
+    """Yield candidate Incident names (DNS-1123 labels), which are the same on every gateway replica.
 
-    Two replicas that are given the same alert agree on the name. The further ones are for when an Incident of that
-    name has ended without this alert.
+    The first does not depend on the fingerprint. The others are for when a terminal Incident already has that name.
     """
     readable = _NOT_IN_NAMES.sub("-", prefix.lower()).strip("-")[:_PREFIX_LENGTH].strip("-") or "incident"
-    told = ("Incident", lane_hash, group_key, format_time(starts_at))
-    yield f"{readable}-{_hashed(*told)[:_HASH_LENGTH]}"
+    parts = ("Incident", lane_hash, group_key, format_time(starts_at))
+    yield f"{readable}-{_hash_parts(*parts)[:_HASH_LENGTH]}"
     for ordinal in range(1, 1000):
-        yield f"{readable}-{_hashed(*told, fingerprint, str(ordinal))[:_HASH_LENGTH]}"
+        yield f"{readable}-{_hash_parts(*parts, fingerprint, str(ordinal))[:_HASH_LENGTH]}"
 
 
 def short_hash(text: str) -> str:
-    """Sixteen hex digits that stand for a long text."""
-    return _hashed(text)[:16]
+    """Return a 16-digit hex hash of the text."""
+    return _hash_parts(text)[:16]
 
 
-def _hashed(*parts: str) -> str:
+def _hash_parts(*parts: str) -> str:
     return hashlib.sha256("\x00".join(parts).encode("utf-8", "surrogatepass")).hexdigest()

@@ -1,4 +1,4 @@
-"""Alerts that an Incident only counts: which of them it has counted already, so that none counts twice."""
+"""Deduplication of alerts that an Incident counts but does not record."""
 
 from __future__ import annotations
 
@@ -16,29 +16,29 @@ ANNOTATION_OMITTED = f"{GROUP}/omitted-alerts"
 """On an Incident: what makes up ``spec.omittedAlerts``, as compact JSON. Written by the gateway only."""
 
 REMEMBERED_FIRINGS = 2048
-"""Firings told apart per Incident (16 KiB); further ones count each time that they are sent."""
+"""The most firings deduplicated per Incident (16 KiB). Further ones are counted each time they are sent."""
 REMEMBERED_GROUPS = 16
 
 
 @dataclass(frozen=True, slots=True)
 class Omitted:
-    """What was counted. ``truncated`` is the highest ``truncatedAlerts`` of each group (by short hash of its key)."""
+    """An Incident's omitted alerts. ``truncated`` maps each group key's hash to its highest ``truncatedAlerts``."""
 
     total: int = 0
     firings: frozenset[bytes] = frozenset()
     truncated: Mapping[str, int] = field(default_factory=dict)
 
     def holds(self, key: bytes) -> bool:
-        """Whether that firing has been counted; False also when it is no longer known."""
+        """Return True if the firing is among the tracked ones."""
         return key in self.firings
 
     def with_firing(self, key: bytes) -> Omitted:
-        """One more alert counted."""
+        """Return a copy that counts one more firing."""
         firings = self.firings | {key} if len(self.firings) < REMEMBERED_FIRINGS else self.firings
         return replace(self, total=self.total + 1, firings=firings)
 
     def with_truncated(self, group_key: str, count: int) -> Omitted:
-        """``count`` alerts of that group were left out by Alertmanager; the highest number told counts."""
+        """Return a copy that includes a group's ``truncatedAlerts``. Only the highest value per group is counted."""
         group = short_hash(group_key)
         before = self.truncated.get(group, 0)
         if count <= before:
@@ -49,13 +49,13 @@ class Omitted:
         return replace(self, total=self.total + count - before, truncated=truncated)
 
     def to_text(self) -> str:
-        """For the annotation; the same value has the same text."""
+        """Serialise deterministically for the annotation."""
         text = base64.b64encode(b"".join(sorted(self.firings))).decode("ascii")
         return json.dumps({"firings": text, "truncated": dict(self.truncated)}, separators=(",", ":"), sort_keys=True)
 
     @classmethod
     def from_text(cls, text: str, total: int) -> Omitted:
-        """From the annotation and ``spec.omittedAlerts``. What cannot be read is forgotten: it may count again."""
+        """Parse the annotation and ``spec.omittedAlerts``. If it is malformed, alerts may be counted twice."""
         try:
             value = json.loads(text)
             packed = base64.b64decode(value.get("firings", ""), validate=True)

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from incident_commander.api.statement import Severity
 from incident_commander.intake.spelling import told
 
-_WORDS: Mapping[str, Severity] = {
+_ALIASES: Mapping[str, Severity] = {
     **dict.fromkeys(
         ("critical", "crit", "page", "fatal", "emergency", "disaster", "error", "high", "urgent"), Severity.CRITICAL
     ),
@@ -19,21 +19,21 @@ _WORDS: Mapping[str, Severity] = {
     **dict.fromkeys(("info", "informational", "information", "notice", "none", "low", "debug"), Severity.INFO),
     **dict.fromkeys(("p4", "p5", "sev4", "sev5", "s4", "s5", "4", "5"), Severity.INFO),
 }
-_WORD = re.compile(r"[a-z]+[0-9]*|[0-9]+")
+_TOKEN = re.compile(r"[a-z]+[0-9]*|[0-9]+")
 _RANK = {Severity.INFO: 0, Severity.WARNING: 1, Severity.CRITICAL: 2}
 
 
 def severity_of(labels: Mapping[str, str]) -> Severity:
-    """The severity that the labels name; Warning when they name none that is known."""
-    said = (labels.get("severity") or told(labels, "severity")).strip().lower()
-    if said in _WORDS:
-        return _WORDS[said]
-    # "P1 - Critical", "SEV-2", "Sev 3": the words one by one, and each with the one before it.
-    words = _WORD.findall(said)
-    joined = ("".join(pair) for pair in itertools.pairwise(words))
-    return next((_WORDS[word] for word in (*joined, *words) if word in _WORDS), Severity.WARNING)
+    """Return the severity in the labels, or Warning if it is missing or unknown."""
+    value = (labels.get("severity") or told(labels, "severity")).strip().lower()
+    if value in _ALIASES:
+        return _ALIASES[value]
+    # For values like "P1 - Critical", "SEV-2" and "Sev 3", try adjacent token pairs, then single tokens.
+    tokens = _TOKEN.findall(value)
+    joined = ("".join(pair) for pair in itertools.pairwise(tokens))
+    return next((_ALIASES[token] for token in (*joined, *tokens) if token in _ALIASES), Severity.WARNING)
 
 
 def highest(severities: Iterable[Severity]) -> Severity:
-    """The most severe of them; Info when there are none."""
+    """Return the highest severity, or Info if there are none."""
     return max(severities, key=_RANK.__getitem__, default=Severity.INFO)

@@ -1,7 +1,7 @@
-"""Times that cannot be: a start that cannot be read or lies in the future, an end before the start.
+"""Correction of impossible timestamps: an unparsable or future start, or an end before the start.
 
-Refusing it would lose the alert, since senders give up on 4xx. It is taken with the time at which it came, so that what
-compares its start with changes and samples is not misled, and it says what it was sent with.
+Senders do not retry after a 4xx, so rejecting the alert would lose it. The receive time is used instead, which keeps
+comparisons with changes and metrics meaningful. The original value is kept in an annotation.
 """
 
 from __future__ import annotations
@@ -14,22 +14,22 @@ from incident_commander.api.names import GROUP
 from incident_commander.intake.times import UNTOLD, has_zone, read_time
 
 TOLERANCE = timedelta(minutes=5)
-"""Clocks may differ by that much before a time counts as wrong."""
+"""The tolerated clock skew."""
 SENT_START = f"{GROUP}/sent-starts-at"
-"""In the annotations of a recorded alert: the ``startsAt`` that it was sent with, if it was not taken as it is."""
+"""The annotation on a recorded alert that holds the original ``startsAt``, if it was corrected."""
 SENT_END = f"{GROUP}/sent-ends-at"
 OWN_ANNOTATIONS = frozenset({SENT_START, SENT_END})
 
 
 def believable(alert: Alert, now: datetime) -> Alert:
-    """The alert with times that can be; unchanged where they are."""
+    """Return the alert with any impossible timestamps corrected."""
     marks: dict[str, str] = {}
     starts_at, ends_at = alert.starts_at, alert.ends_at
     received = now.astimezone(UTC).replace(microsecond=now.microsecond // 1000 * 1000)
     if starts_at > received + TOLERANCE:
         marks[SENT_START], starts_at = format_time(starts_at), received
     if ends_at is not None and (ends_at < starts_at or ends_at > received + TOLERANCE):
-        # What began only now, by its own account, and is over may well have ended some seconds ago.
+        # If the start was moved to the receive time, an earlier end is plausible and is not flagged.
         if SENT_START not in marks | alert.annotations:
             marks[SENT_END] = format_time(ends_at)
         ends_at = max(starts_at, received)
@@ -40,32 +40,37 @@ def believable(alert: Alert, now: datetime) -> Alert:
 
 
 def sent_start(alert: Alert) -> datetime:
-    """What tells one firing of the alert from another, however often and whenever it is sent."""
+    """Return the start time as sent, which identifies one firing across repeated deliveries."""
     return start_of(alert.annotations.get(SENT_START), alert.starts_at)
 
 
 def start_of(sent: str | None, starts_at: datetime) -> datetime:
-    """The start that an alert was sent with: ``sent``, where it is recorded with another one."""
+    """Return the original start time ``sent`` if there is one, otherwise ``starts_at``."""
     return starts_at if sent is None else read_time(sent) or UNTOLD
 
 
 def skewed_fields(alert: Alert) -> tuple[str, ...]:
-    """Which of its times were not taken as they are: ``startsAt``, ``endsAt``."""
+    """Return the names of the corrected fields: ``startsAt``, ``endsAt`` or both."""
     marks = ((SENT_START, "startsAt"), (SENT_END, "endsAt"))
     return tuple(field for mark, field in marks if mark in alert.annotations)
 
 
 def said_of(alert: Alert) -> str:
-    """What an Incident says about it; empty where its times can be."""
-    ahead, early = alert.annotations.get(SENT_START), alert.annotations.get(SENT_END)
-    if ahead is not None and read_time(ahead) is None:
-        wrong = f"startsAt is {ahead!r}, which has no time; {format_time(alert.starts_at)}, when it came, counts"
-    elif ahead is not None and not has_zone(ahead):
-        wrong = f"startsAt is {ahead!r}, without a zone; it was taken for UTC"
-    elif ahead is not None:
-        wrong = f"startsAt is {ahead}, in the future when it came at {format_time(alert.starts_at)}, which counts"
-    elif early is not None and alert.status is AlertStatus.RESOLVED:
-        wrong = f"endsAt is {early}, which cannot be for one that began at {format_time(alert.starts_at)}"
+    """Describe the alert's timestamp correction for its Incident, or return an empty string."""
+    raw_start, raw_end = alert.annotations.get(SENT_START), alert.annotations.get(SENT_END)
+    if raw_start is not None and read_time(raw_start) is None:
+        problem = (
+            f"startsAt is {raw_start!r}, which is not a valid time; using the receive time "
+            f"{format_time(alert.starts_at)}"
+        )
+    elif raw_start is not None and not has_zone(raw_start):
+        problem = f"startsAt is {raw_start!r}, without a zone; assuming UTC"
+    elif raw_start is not None:
+        problem = f"startsAt is {raw_start}, in the future; using the receive time {format_time(alert.starts_at)}"
+    elif raw_end is not None and alert.status is AlertStatus.RESOLVED:
+        problem = (
+            f"endsAt is {raw_end}, which is impossible for an alert that started at {format_time(alert.starts_at)}"
+        )
     else:
         return ""
-    return f"Alert {alert.name or alert.fingerprint}: {wrong}. Compare the clocks of Prometheus and of the gateway."
+    return f"Alert {alert.name or alert.fingerprint}: {problem}. Compare the clocks of Prometheus and of the gateway."

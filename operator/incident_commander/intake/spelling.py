@@ -16,14 +16,14 @@ from typing import NamedTuple
 
 
 class Layer(enum.IntEnum):
-    """Who says it. What a metric says of itself outranks what Prometheus adds about the place where it read it."""
+    """A label's origin, in rising precedence. A metric's own labels override those of the scrape target."""
 
     SCRAPED = 0
     """``kubernetes_pod_name``: the scraped pod, in configurations without an operator."""
     PLAIN = 1
-    """``pod``: either."""
+    """``pod``: either the scraped pod or the metric's subject."""
     CALLED = 2
-    """``destination_workload``: whom a service mesh saw being called."""
+    """``destination_workload``: the destination of a service mesh request."""
     RESOURCE = 3
     """``k8s.pod.name``: the resource that OpenTelemetry's metric is about."""
     EXPORTED = 4
@@ -31,7 +31,7 @@ class Layer(enum.IntEnum):
 
 
 class Spelled(NamedTuple):
-    """``concept`` is what is named: ``pod``, ``namespace``, ``severity``, ..."""
+    """A parsed label name. ``concept`` is its canonical meaning, such as ``pod`` or ``severity``."""
 
     layer: Layer
     concept: str
@@ -63,38 +63,40 @@ _CONCEPTS = {
     **dict.fromkeys(("app", "application", "appkubernetesio"), "application"),
     **dict.fromkeys(("severity", "alertseverity", "priority", "criticality", "urgency"), "severity"),
 }
-"""By what is left of a name without separators, layer and a ``name`` at its end."""
-_OF_APPLICATIONS = {"name": "named", "job": "scraped", "servicename": "application", "servicenamespace": "place"}
-"""Prometheus' ``job`` is what it scrapes, OpenTelemetry's service is what an application calls itself, and a ``name``
-is an object's where a ``kind`` stands beside it.
+"""Concepts by label name, after removing separators, the layer prefix and a ``name`` suffix."""
+_UNPREFIXED_CONCEPTS = {"name": "named", "job": "scraped", "servicename": "application", "servicenamespace": "place"}
+"""Unprefixed labels that do not name the Kubernetes kind they resemble.
+
+``job`` is a Prometheus scrape job, an OpenTelemetry service is an application, and ``name`` identifies an object only
+together with ``kind``.
 """
-_BETWEEN = re.compile(r"[\W_]+")
-_LONGEST = 64
+_SEPARATORS = re.compile(r"[\W_]+")
+_MAX_NAME_LENGTH = 64
 
 
 @lru_cache(maxsize=8192)
 def spelled(name: str) -> Spelled | None:
-    """What a label of that name names, whatever its case and separators; None for others."""
-    if len(name) > _LONGEST:
+    """Parse a label name, ignoring case and separators. Return None if it is not recognised."""
+    if len(name) > _MAX_NAME_LENGTH:
         return None
-    squeezed = _BETWEEN.sub("", name).lower()
-    own = squeezed.removeprefix("exported").removeprefix("containerlabel").removeprefix("io")
-    prefix = next((prefix for prefix in _LAYERS if own.startswith(prefix)), "")
-    rest = own.removeprefix(prefix)
-    concept = None if prefix else _OF_APPLICATIONS.get(rest)
+    normalized = _SEPARATORS.sub("", name).lower()
+    stripped = normalized.removeprefix("exported").removeprefix("containerlabel").removeprefix("io")
+    prefix = next((prefix for prefix in _LAYERS if stripped.startswith(prefix)), "")
+    rest = stripped.removeprefix(prefix)
+    concept = None if prefix else _UNPREFIXED_CONCEPTS.get(rest)
     concept = concept or _CONCEPTS.get(rest) or _CONCEPTS.get(rest.removesuffix("name"))
     if prefix == "kubernetes" and rest == "name":
         concept = "service"
     if concept is None:
         return None
-    return Spelled(Layer.EXPORTED if squeezed.startswith("exported") else _LAYERS.get(prefix, Layer.PLAIN), concept)
+    return Spelled(Layer.EXPORTED if normalized.startswith("exported") else _LAYERS.get(prefix, Layer.PLAIN), concept)
 
 
 def told(labels: Mapping[str, str], concept: str) -> str:
-    """What the labels say for a concept; of several spellings the one of the highest layer, then the shortest."""
-    found = [
-        (-place.layer, len(name), name)
+    """Return the label value for a concept, preferring the highest layer and then the shortest name."""
+    matches = [
+        (-parsed.layer, len(name), name)
         for name in labels
-        if labels[name] and (place := spelled(name)) is not None and place.concept == concept
+        if labels[name] and (parsed := spelled(name)) is not None and parsed.concept == concept
     ]
-    return labels[min(found)[-1]] if found else ""
+    return labels[min(matches)[-1]] if matches else ""

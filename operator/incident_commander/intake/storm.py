@@ -1,4 +1,4 @@
-"""Storm control: how many new targets a namespace may raise before one Incident stands for all of them."""
+"""Storm control: per-namespace rate limits, above which alerts are collected in one storm Incident."""
 
 from __future__ import annotations
 
@@ -6,30 +6,30 @@ from collections import OrderedDict
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 
-_NAMESPACES = 1024
+_MAX_NAMESPACES = 1024
 
 
 @dataclass(frozen=True, slots=True)
 class StormLimits:
-    """Per namespace and gateway replica: how much at once, and how much in the long run.
+    """Burst and sustained rate limits per namespace and gateway replica.
 
-    A policy lets few workloads be acted on at a time, so more Incidents at once would only wait for each other.
+    Policies allow few concurrent fixes, so more Incidents would only queue.
     """
 
     incident_burst: int = 10
     incidents_per_minute: int = 6
     join_burst: int = 10
-    """Writes by which new alerts join open Incidents; alerts that come together share one."""
+    """Writes that add new alerts to open Incidents. Alerts that arrive together share one."""
     joins_per_second: int = 1
     lookup_burst: int = 40
-    """Targets looked for among the API server's objects; what was found lately is not looked for again."""
+    """Uncached target lookups in the API server."""
     lookups_per_second: int = 5
     quiet_seconds: int = 60
-    """After the last Incident too many, until new targets have Incidents of their own again."""
+    """How long a storm lasts after the Incident limit was last exceeded."""
 
 
 class TokenBucket:
-    """At most ``burst`` at once and ``per_second`` in the long run. Time never goes backwards in it."""
+    """A rate limiter with capacity ``burst`` and refill rate ``per_second``. It ignores backward clock steps."""
 
     __slots__ = ("_burst", "_rate", "_since", "_tokens")
 
@@ -47,15 +47,15 @@ class TokenBucket:
         return True
 
     def empty(self, now: datetime) -> bool:
-        """Whether there is none to take."""
+        """Refill the bucket and return True if no token is available."""
         elapsed = max(0.0, (now - self._since).total_seconds())
         self._since = max(self._since, now)
         self._tokens = min(float(self._burst), self._tokens + elapsed * self._rate)
         return self._tokens < 1
 
 
-class _Weather:
-    """What is known of one namespace."""
+class _NamespaceState:
+    """One namespace's token buckets and the end time of its storm."""
 
     __slots__ = ("incidents", "joins", "lookups", "until")
 
@@ -67,49 +67,49 @@ class _Weather:
 
 
 class StormControl:
-    """Counts per namespace. What is not admitted belongs to the one Incident that stands for the storm.
+    """Per-namespace rate limiting. Alerts that are not admitted go to the storm Incident.
 
-    Of more than 1,024 namespaces the least recently heard of is forgotten.
+    Beyond 1,024 namespaces, the least recently used is evicted.
     """
 
     def __init__(self, limits: StormLimits) -> None:
         self._limits = limits
-        self._weather: OrderedDict[str, _Weather] = OrderedDict()
+        self._states: OrderedDict[str, _NamespaceState] = OrderedDict()
 
     def storming(self, namespace: str, now: datetime) -> bool:
-        """Whether new targets get no Incident of their own now."""
-        weather = self._weather.get(namespace)
-        return weather is not None and now < weather.until
+        """Return True if the namespace is in a storm, so new targets get no separate Incident."""
+        state = self._states.get(namespace)
+        return state is not None and now < state.until
 
     def count(self, now: datetime) -> int:
-        """Namespaces that storm."""
-        return sum(now < weather.until for weather in self._weather.values())
+        """Count the namespaces that are in a storm."""
+        return sum(now < state.until for state in self._states.values())
 
     def admits_incident(self, namespace: str, now: datetime) -> bool:
-        """Whether one more Incident may be created; too many start or prolong the storm."""
-        weather = self._of(namespace, now)
-        within = weather.incidents.take(now)
-        if not within:
-            weather.until = max(weather.until, now + timedelta(seconds=self._limits.quiet_seconds))
-        return within and now >= weather.until
+        """Take a token for a new Incident and return whether it is allowed. Running out starts or extends a storm."""
+        state = self._get_state(namespace, now)
+        has_token = state.incidents.take(now)
+        if not has_token:
+            state.until = max(state.until, now + timedelta(seconds=self._limits.quiet_seconds))
+        return has_token and now >= state.until
 
     def admits_join(self, namespace: str, now: datetime) -> bool:
-        """Whether new alerts may be written into an open Incident of their target."""
-        return self._of(namespace, now).joins.take(now)
+        """Take a token for adding alerts to an open Incident. Return False if none is left."""
+        return self._get_state(namespace, now).joins.take(now)
 
     def admits_lookup(self, namespace: str, now: datetime) -> bool:
-        """Whether one more target may be looked for."""
-        return self._of(namespace, now).lookups.take(now)
+        """Take a token for a target lookup. Return False if none is left."""
+        return self._get_state(namespace, now).lookups.take(now)
 
     def refuses_lookup(self, namespace: str, now: datetime) -> bool:
-        """Whether no further target is looked for now."""
-        return self.storming(namespace, now) or self._of(namespace, now).lookups.empty(now)
+        """Return True if a target lookup would be refused, without taking a token."""
+        return self.storming(namespace, now) or self._get_state(namespace, now).lookups.empty(now)
 
-    def _of(self, namespace: str, now: datetime) -> _Weather:
-        weather = self._weather.get(namespace)
-        if weather is None:
-            weather = self._weather[namespace] = _Weather(self._limits, now)
-            if len(self._weather) > _NAMESPACES:
-                self._weather.popitem(last=False)
-        self._weather.move_to_end(namespace)
-        return weather
+    def _get_state(self, namespace: str, now: datetime) -> _NamespaceState:
+        state = self._states.get(namespace)
+        if state is None:
+            state = self._states[namespace] = _NamespaceState(self._limits, now)
+            if len(self._states) > _MAX_NAMESPACES:
+                self._states.popitem(last=False)
+        self._states.move_to_end(namespace)
+        return state

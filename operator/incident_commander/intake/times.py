@@ -1,4 +1,4 @@
-"""Times as senders write them.
+"""Parsing of the timestamp formats that alert senders use.
 
 RFC 3339 with or without fractions and zone, seconds to nanoseconds since 1970, what Go prints for a time
 (``2026-01-31 12:00:00.5 +0100 CET m=+3.2``), and the dates of HTTP and mail.
@@ -11,20 +11,20 @@ from datetime import UTC, datetime, timedelta
 from email.utils import parsedate_to_datetime
 
 UNTOLD = datetime(1970, 1, 1, tzinfo=UTC)
-"""Stands for a start that was not told, or not in a way that can be read: the same however often it is sent."""
-_LONGEST = 64
+"""A placeholder for a missing or unparsable start time, stable across repeated deliveries."""
+_MAX_LENGTH = 64
 _NUMBER = re.compile(r"[0-9]{9,19}(\.[0-9]+)?")
 _GO = re.compile(r"(\S+ \S+) ([+-][0-9]{4})( .*)?")
-_FINEST = (1e17, 1e14, 1e11)
-"""From these numbers on it is nanoseconds, microseconds, milliseconds; below, seconds."""
+_UNIT_THRESHOLDS = (1e17, 1e14, 1e11)
+"""The smallest Unix times read as nanoseconds, microseconds and milliseconds. Lower values are seconds."""
 
 
 def read_time(value: object) -> datetime | None:
-    """The moment, to the millisecond; None for what tells none, as Go's zero time does.
+    """Parse a timestamp to millisecond precision. Return None if it is invalid or Go's zero time.
 
-    A time without a zone is taken for UTC (see ``has_zone``).
+    A time without a zone is assumed to be UTC (see ``has_zone``).
     """
-    moment = _read(value)
+    moment = _parse_value(value)
     if moment is None:
         return None
     try:
@@ -35,27 +35,27 @@ def read_time(value: object) -> datetime | None:
 
 
 def has_zone(value: object) -> bool:
-    """Whether a time that can be read says where it is so late."""
-    moment = _read(value)
+    """Return False if the value is a valid timestamp without a time zone."""
+    moment = _parse_value(value)
     return moment is None or moment.tzinfo is not None
 
 
-def _read(value: object) -> datetime | None:
+def _parse_value(value: object) -> datetime | None:
     if isinstance(value, str):
-        return _of_text(value[:_LONGEST].split("[", 1)[0].strip())  # Java adds the name of the zone in brackets
+        return _parse_text(value[:_MAX_LENGTH].split("[", 1)[0].strip())  # Java adds the name of the zone in brackets
     if isinstance(value, (int, float)) and not isinstance(value, bool):
-        return _of_number(float(value))
+        return _parse_unix_time(float(value))
     return None
 
 
-def _of_text(text: str) -> datetime | None:
+def _parse_text(text: str) -> datetime | None:
     text = text.replace("/", "-") if text[4:5] == "/" else text
     try:
         return datetime.fromisoformat(text.upper())
     except ValueError:
         pass
     if _NUMBER.fullmatch(text):
-        return _of_number(float(text))
+        return _parse_unix_time(float(text))
     try:
         if go := _GO.fullmatch(text):
             return datetime.fromisoformat(go[1] + go[2])
@@ -64,9 +64,9 @@ def _of_text(text: str) -> datetime | None:
         return None
 
 
-def _of_number(number: float) -> datetime | None:
-    for power, least in zip((9, 6, 3), _FINEST, strict=True):
-        if number >= least:
+def _parse_unix_time(number: float) -> datetime | None:
+    for power, threshold in zip((9, 6, 3), _UNIT_THRESHOLDS, strict=True):
+        if number >= threshold:
             number /= 10**power
             break
     try:

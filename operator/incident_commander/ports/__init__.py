@@ -1,8 +1,8 @@
-"""What the outside looks like to the inside, one file per port.
+"""Interfaces to external systems, one file per port.
 
-Decisions never read: they are given what was gathered through these ports. The real outside is in
-``adapters``, the simulated one in ``incident_rehearsal``; the same contract tests run against both.
-Objects are plain JSON dictionaries, as the API server sends them.
+Decision code does no I/O; it receives data gathered through these ports. Real implementations are in ``adapters`` and
+simulated ones in ``incident_rehearsal``, and the same contract tests cover both. Objects are plain JSON dictionaries,
+as the API server sends them.
 """
 
 from incident_commander.ports.change_history import ChangeHistory, Version

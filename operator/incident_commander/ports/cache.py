@@ -1,4 +1,4 @@
-"""Answers of the API server, kept for some seconds and asked for once at a time."""
+"""Short-lived caches for API responses."""
 
 from __future__ import annotations
 
@@ -85,56 +85,56 @@ def _call_if_alive(reference: weakref.WeakMethod[Callable[[], None]]) -> None:
 
 
 class Remembered(Generic[_K, _V]):
-    """At most ``size`` values; the least recently used one is forgotten first.
+    """An LRU cache of up to ``size`` values that merges concurrent loads of the same key.
 
-    ``seconds`` says how long a value is good for (0: only for those who ask at the same time).
+    ``seconds`` returns a value's TTL. With 0, only concurrent callers share the value.
     """
 
     def __init__(self, clock: Clock, size: int, seconds: Callable[[_V], float]) -> None:
         self._clock = clock
         self._seconds = seconds
         self._values: TTLCache[_K, _V] = TTLCache(clock.now, size)
-        self._asking: dict[_K, asyncio.Task[_V]] = {}
+        self._loading: dict[_K, asyncio.Task[_V]] = {}
 
     def knows(self, key: _K) -> bool:
-        """Whether an answer needs no further request: it is remembered, or being asked for."""
-        return key in self._asking or key in self._values
+        """Return True if the key is cached or being loaded."""
+        return key in self._loading or key in self._values
 
     def peek(self, key: _K) -> _V | None:
-        """The remembered value, or None."""
+        """Return the cached value, or None, without loading it."""
         return self._values.get(key)
 
     async def get(self, key: _K, ask: Callable[[], Awaitable[_V]]) -> _V:
-        """The remembered value, or what ``ask`` answers. Its errors reach all who wait, and are not remembered."""
+        """Return the cached value, or load it with ``ask``. Errors reach all waiters and are not cached."""
         if key in self._values:
             return self._values[key]
-        task = self._asking.get(key)
+        task = self._loading.get(key)
         if task is None:
-            task = asyncio.ensure_future(self._ask(key, ask))
-            self._asking[key] = task
-            task.add_done_callback(_retrieved)
+            task = asyncio.ensure_future(self._load(key, ask))
+            self._loading[key] = task
+            task.add_done_callback(_consume_exception)
         return await asyncio.shield(task)
 
     def forget(self, key: _K) -> None:
-        """Ask again next time."""
+        """Invalidate the key."""
         self._values.discard(key)
 
     def put(self, key: _K, value: _V) -> None:
-        """Remember what was asked for otherwise."""
+        """Cache a value that was loaded elsewhere."""
         seconds = self._seconds(value)
         if seconds > 0:
             self._values.put(key, value, self._clock.now() + timedelta(seconds=seconds))
 
-    async def _ask(self, key: _K, ask: Callable[[], Awaitable[_V]]) -> _V:
+    async def _load(self, key: _K, load: Callable[[], Awaitable[_V]]) -> _V:
         try:
-            value = await ask()
+            value = await load()
         finally:
-            del self._asking[key]
+            del self._loading[key]
         self.put(key, value)
         return value
 
 
-def _retrieved(task: asyncio.Task[_V]) -> None:
-    """Whoever asked may have gone away: then nobody is left to be told of the error."""
+def _consume_exception(task: asyncio.Task[_V]) -> None:
+    """Retrieve the task's exception, so that asyncio does not warn if all waiters were cancelled."""
     if not task.cancelled():
         task.exception()

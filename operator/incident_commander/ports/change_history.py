@@ -1,4 +1,4 @@
-"""What people and controllers changed, as it is remembered."""
+"""The port for the recorded history of object changes."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ from incident_commander.ports.cluster import Object
 
 @dataclass(frozen=True, slots=True)
 class Version:
-    """An object as it was from ``at`` until its next version, or that it was deleted then.
+    """An object's state from ``at`` until its next version, or its deletion at that time.
 
-    ``by`` is the field manager that wrote it, empty where that is not known. ``uid`` names the incarnation.
+    ``by`` is the field manager that wrote it, or empty if unknown.
     """
 
     kind: Kind
@@ -25,37 +25,36 @@ class Version:
     at: datetime
     by: str
     content: Object | None
-    """What people and controllers decide (``evidence.content``), redacted. None: deleted, or not kept."""
+    """The redacted desired state (``evidence.content``). None if the object was deleted or not stored."""
     digest: str
-    """Of the content (``evidence.content.digest_of``), of a ``redacted`` one without its secrets: a digest would give a
-    short one away. Empty: deleted."""
+    """The content's digest, or empty after deletion. It excludes secrets, because short ones could be guessed."""
     redacted: bool = False
-    """Whether anything was taken out: such a version can be shown, and not be written back."""
+    """Whether anything was redacted. Such a version can be displayed but not restored."""
     created: bool = False
-    """Whether the object began with it. Else there was one before, though it may not be remembered."""
+    """Whether this is the object's first version. Otherwise an earlier one existed, even if unrecorded."""
     confirmed: bool = True
-    """Whether all who remember say the same. An action goes back to no other."""
+    """Whether all journals agree on this version. Actions restore only confirmed versions."""
     undone_for: str = ""
-    """The person for whom the operator took a fix back with it. Journals do not know: past attempts tell."""
+    """The user whose undo request produced this version. Taken from past attempts, not from the journals."""
 
 
 class ChangeHistory(Protocol):
-    """Versions of the last hours, as far as they are kept. Raises ``ClusterError`` where they cannot be read."""
+    """The retained object versions of the last few hours. Methods may raise ``ClusterError``."""
 
     async def versions(self, kind: Kind, namespace: str | None, name: str) -> Sequence[Version]:
-        """Those of one object, the newest first: the present one, then what it was before.
+        """Return an object's versions, newest first, up to the point where the journals disagree.
 
-        They end where those who remember differ. Empty: it did not change, or they differ about what it is now.
+        The result is empty if the object did not change or the journals disagree on its current state.
         """
         ...
 
     async def since(self, namespace: str | None, moment: datetime) -> Sequence[Version]:
-        """What was changed after ``moment``, the newest first, and of each object what it was before.
+        """Return the versions after ``moment``, newest first, plus each changed object's preceding version.
 
-        ``namespace`` None: everywhere. Else what belongs to no namespace is among them, too.
+        A ``namespace`` of None means all namespaces. Cluster-scoped objects are always included.
         """
         ...
 
     async def findings(self, moment: datetime) -> Sequence[str]:
-        """What is not remembered of the time since ``moment``, and who does not answer: for people."""
+        """Return user-facing messages about unavailable journals and gaps in the history since ``moment``."""
         ...

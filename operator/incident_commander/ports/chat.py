@@ -1,4 +1,4 @@
-"""Where people press buttons beside messages."""
+"""The port for buttons in chat messages."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Protocol
 
 @dataclass(frozen=True, slots=True)
 class Press:
-    """A button that somebody pressed. ``person`` is who, as the chat itself vouches for it; ``called`` is a mere text.
+    """A button press. ``person`` is the user ID authenticated by the chat; ``called`` is an untrusted display name.
 
     ``decision``: ``Approve``, ``Reject``, ``Undo``, ``Claim``, ``Release`` or ``Snooze``.
     """
@@ -21,7 +21,7 @@ class Press:
     namespace: str
     name: str
     plan_digest: str = ""
-    """Of the plan that the message was about."""
+    """The digest of the plan shown in the message."""
     uid: str = ""
     """The Incident's UID; empty for buttons sent by earlier releases."""
     cluster: str = ""
@@ -29,12 +29,12 @@ class Press:
 
 
 Answer = Callable[[Press], Awaitable[str]]
-"""Sees to a press; what is to be told to who pressed, and to nobody else."""
+"""Handles a button press and returns a private reply to the user."""
 
 
 class Chat(Protocol):
-    """A chat whose buttons are listened to."""
+    """A chat service that delivers button presses."""
 
     async def listen(self, answer: Answer) -> None:
-        """Hand over each press, until it is cancelled. Raises ``ConfigurationError``, ``NotListening``."""
+        """Call ``answer`` for each press until cancelled. Raises ``ConfigurationError`` or ``NotListening``."""
         ...

@@ -1,4 +1,4 @@
-"""Time."""
+"""The clock port."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ from typing import Protocol
 
 
 class Clock(Protocol):
-    """Time. Decisions get ``now`` as an argument; only edges hold a clock."""
+    """A source of time. Only I/O code holds a clock; decision code receives ``now`` as an argument."""
 
     def now(self) -> datetime:
-        """Timezone-aware UTC."""
+        """Return the current timezone-aware UTC time."""
         ...
 
     async def sleep(self, seconds: float) -> None:
-        """Wait (virtually, in a rehearsal)."""
+        """Sleep, using virtual time in a simulation."""
         ...

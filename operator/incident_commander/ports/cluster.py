@@ -1,4 +1,4 @@
-"""A Kubernetes API server."""
+"""The port for the Kubernetes API server."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ Object = dict[str, Any]
 """A Kubernetes object as JSON. Treat as immutable: copy before changing."""
 
 PAGE = 50
-"""Incidents of some 50 kB each: a page is read in milliseconds."""
+"""The list page size. At about 50 kB per Incident, a page is parsed in milliseconds."""
 
 
 class PatchType(enum.StrEnum):
@@ -23,7 +23,7 @@ class PatchType(enum.StrEnum):
 
 
 class Propagation(enum.StrEnum):
-    """What becomes of an object's dependants when it is deleted (apimachinery ``DeletionPropagation``)."""
+    """The deletion policy for dependent objects (apimachinery ``DeletionPropagation``)."""
 
     BACKGROUND = "Background"
     FOREGROUND = "Foreground"
@@ -38,13 +38,13 @@ class Cluster(Protocol):
     """
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
-        """One object."""
+        """Get one object."""
         ...
 
     async def list(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
     ) -> list[Object]:
-        """All objects (paged inside). ``labels`` and ``fields`` are selectors in kubectl's syntax.
+        """List objects across all pages. ``labels`` and ``fields`` are selectors in kubectl's syntax.
 
         Each item carries ``apiVersion`` and ``kind``.
         """
@@ -53,7 +53,7 @@ class Cluster(Protocol):
     async def create(
         self, kind: Kind, namespace: str | None, body: Object, *, dry_run: bool = False, field_manager: str = ""
     ) -> Object:
-        """Create; answers the stored object."""
+        """Create an object and return it as stored."""
         ...
 
     async def patch(
@@ -68,7 +68,7 @@ class Cluster(Protocol):
         dry_run: bool = False,
         field_manager: str = "",
     ) -> Object:
-        """Patch; answers the stored object. A failing JSON Patch ``test`` raises Conflict."""
+        """Patch an object and return it as stored. A failed JSON Patch ``test`` raises Conflict."""
         ...
 
     async def delete(
@@ -82,7 +82,7 @@ class Cluster(Protocol):
         propagation: Propagation | None = None,
         dry_run: bool = False,
     ) -> None:
-        """Delete with preconditions (Conflict when they do not hold). ``propagation`` None: as the kind does."""
+        """Delete an object. A failed precondition raises Conflict. ``propagation`` defaults to the kind's policy."""
         ...
 
     async def evict(
@@ -107,36 +107,36 @@ class Cluster(Protocol):
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
     ) -> str:
-        """The end of a container's log, with timestamps off. Raises LogsUnavailable or a ClusterError."""
+        """Return the tail of a container's log without timestamps. Raises LogsUnavailable or ClusterError."""
         ...
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:
-        """Whether the API server serves this resource (and subresource, e.g. ``resize`` of pods)."""
+        """Return True if the API server serves the resource or subresource, such as ``pods/resize``."""
         ...
 
 
 class Paged(Protocol):
-    """A ``Cluster`` that can hand out a long list in pieces, for who keeps little of each object."""
+    """A ``Cluster`` that can stream a list in pages, to limit memory use."""
 
     def pages(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, size: int
     ) -> AsyncIterator[Sequence[Object]]:
-        """All objects, about ``size`` at a time. Raises Conflict (410) when the server forgot where it was."""
+        """Yield pages of about ``size`` objects. Raises Conflict (410) if the continue token expires."""
         ...
 
 
 @runtime_checkable
 class Extended(Protocol):
-    """A ``Cluster`` that can say which custom resources there are."""
+    """A ``Cluster`` that can discover custom resources."""
 
     async def custom_kinds(self) -> Sequence[Kind]:
-        """Those with a status. Raises a ClusterError."""
+        """Return the custom resource kinds that have a status. May raise ClusterError."""
         ...
 
 
 @runtime_checkable
 class Immediate(Protocol):
-    """A ``Cluster`` in memory: asking it several things at a time gains nothing, and one after the other repeats."""
+    """An in-memory ``Cluster``. Callers read it sequentially, which is as fast and is deterministic."""
 
     immediate: bool
 
@@ -144,8 +144,8 @@ class Immediate(Protocol):
 async def pages(
     cluster: Cluster, kind: Kind, labels: str | None = None, namespace: str | None = None
 ) -> AsyncIterator[Sequence[Object]]:
-    """All objects of a kind, some at a time where the cluster can, for who keeps little of each."""
-    # Since Python 3.12 ``isinstance`` with a protocol does not see what a wrapper hands on by ``__getattr__``.
+    """Yield all objects of a kind, in pages if the cluster supports paging."""
+    # Since Python 3.12, ``isinstance`` with a protocol ignores attributes forwarded by ``__getattr__``.
     if hasattr(cluster, "pages"):
         async for page in cast(Paged, cluster).pages(kind, namespace, labels=labels, size=PAGE):
             yield page

@@ -1,4 +1,4 @@
-"""Where messages to people and other tools go."""
+"""The port for notification destinations."""
 
 from __future__ import annotations
 
@@ -9,12 +9,12 @@ from typing import Protocol, runtime_checkable
 
 @dataclass(frozen=True, slots=True)
 class Notice:
-    """What people are told of an Incident. Texts are data: a destination shows them as text, whatever they look like.
+    """A notification about an Incident. Destinations must render its strings as plain text, never as markup.
 
     ``event``: ``ApprovalRequired``, ``Escalated``, ``Recommended``, or one of those that only a ``NotificationPolicy``
     asks for: ``Opened``, ``Acting``, ``Undone``, ``Claimed``, ``Reminder``, ``Ended``, ``Digest``.
     ``Silenced`` acknowledges a page, and ``Recovered`` resolves one that outlasted its Incident.
-    ``act_by``: until when a decision counts.
+    ``act_by``: the deadline for a decision.
     """
 
     event: str
@@ -34,20 +34,20 @@ class Notice:
     at: datetime
     act_by: datetime | None = None
     wanted: str = ""
-    """What is wanted of people, or what happens next without them."""
+    """The action required of the recipient, or the next automatic step."""
     evidence: tuple[str, ...] = ()
     changes: tuple[str, ...] = ()
     """What the plan changes, a line for each field: ``path: before → after``."""
     changed: tuple[str, ...] = ()
-    """What was changed last, by whom, and how long before the first alert: the target first."""
+    """Recent changes, the target's first, with their author and time before the first alert."""
     votes: str = ""
     impact: str = ""
     links: tuple[tuple[str, str], ...] = ()
     """Name and address: the dashboard, the runbook, the report."""
     decisions: tuple[str, ...] = ()
-    """What a person can decide now: ``Approve``, ``Reject``, ``Undo``, ``Claim``, ``Release``, ``Snooze``."""
+    """The available decisions: ``Approve``, ``Reject``, ``Undo``, ``Claim``, ``Release``, ``Snooze``."""
     test: bool = False
-    """There is no such Incident: somebody tries the destination."""
+    """True for a test message about a fictitious Incident."""
     blast_radius: str = ""
     """Everything the plan affects, in one line."""
     informational: bool = False
@@ -57,21 +57,20 @@ class Notice:
 
 
 class Destination(Protocol):
-    """Takes messages: a chat, a pager, a webhook."""
+    """A receiver of notifications, such as a chat, pager or webhook."""
 
     async def send(self, notice: Notice, key: str, thread: str = "") -> str:
-        """Hand over one message, within seconds. Raises ``NotDelivered``.
+        """Send one message within seconds, or raise ``NotDelivered``.
 
-        ``key`` is the same whenever the same message is sent: a receiver that knows it already may drop it.
-        ``thread`` is what the destination answered to the message before about the same Incident; empty: this is the
-        first. The answer names where the story goes on, in at most 256 characters; empty where it has no such place.
+        ``key`` is an idempotency key. ``thread`` is the value returned for the Incident's previous message, or empty
+        for the first. Return a thread ID of up to 256 characters, or an empty string if threads are unsupported.
         """
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class File:
-    """A file as people get it. Its name and title are ours."""
+    """A file attachment. The operator generates its name and title."""
 
     name: str
     media_type: str
@@ -81,19 +80,19 @@ class File:
 
 @runtime_checkable
 class TakesFiles(Protocol):
-    """A destination where a file can stand beside the story."""
+    """A destination that supports file attachments."""
 
     async def attach(self, file: File, notice: Notice, key: str, thread: str) -> None:
-        """Add the report about an Incident to its thread, within seconds. Raises ``NotDelivered``.
+        """Attach an Incident report to its thread within seconds, or raise ``NotDelivered``.
 
-        ``notice``: what the report is about, for who reads the message alone.
+        ``notice`` gives context to readers who see only this message.
         """
         ...
 
 
 class Notifier(Protocol):
-    """What programs gave to an earlier release's coordinator. Messages go to a ``Destination`` now."""
+    """The notification interface of earlier releases. Use ``Destination`` instead."""
 
     def tell(self, notice: Notice) -> None:
-        """Take one message to be sent."""
+        """Queue one message for sending."""
         ...

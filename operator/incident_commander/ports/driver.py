@@ -1,4 +1,4 @@
-"""How a third-party product is put behind a port."""
+"""Drivers, which register a third-party product as an implementation of a port."""
 
 from __future__ import annotations
 
@@ -8,22 +8,19 @@ from typing import Generic, TypeVar
 
 Port = TypeVar("Port", covariant=True)
 Options = Mapping[str, str]
-"""Settings of one product, by the names that its driver declares; what is not set is left out."""
+"""A product's settings, by the names that its driver declares. Unset ones are omitted."""
 
 
 @dataclass(frozen=True, slots=True)
 class Driver(Generic[Port]):
-    """One product behind a port: a file in ``adapters/<port>/`` has one, as ``DRIVER``."""
+    """One product's implementation of a port. Each file in ``adapters/<port>/`` exports one as ``DRIVER``."""
 
     name: str
     settings: Mapping[str, str]
-    """What it can be told, each with what that is for."""
+    """The supported settings and their descriptions."""
     make: Callable[[Options], Port]
-    """Makes it; reads nothing yet."""
+    """Builds the adapter without doing I/O."""
     check: Callable[[Options], object]
-    """For the start and for ``doctor``: raises ``ConfigurationError`` for what is wrong, and sends nothing."""
+    """Validates the options at startup and in ``doctor``. Raises ``ConfigurationError`` and sends nothing."""
     needs: tuple[str, ...] = ()
-    """Settings without which ``check`` always refuses it: the chart does so before.
-
-    Of names with a bar between them, one is enough.
-    """
+    """The required settings, which the chart also enforces. ``a|b`` means that either is enough."""

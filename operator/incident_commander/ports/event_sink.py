@@ -1,4 +1,4 @@
-"""Where audit events are kept."""
+"""The port for audit event storage."""
 
 from __future__ import annotations
 
@@ -9,38 +9,38 @@ from typing import Protocol
 
 @dataclass(frozen=True, slots=True)
 class AuditEvent:
-    """One thing that happened to one Incident. ``text`` is a CloudEvent, as one line of JSON."""
+    """One audit event of an Incident. ``text`` is a CloudEvent as one line of JSON."""
 
     incident: str
-    """UID."""
+    """The Incident's UID."""
     number: int
-    """Counts the events of the Incident from 1."""
+    """The sequence number within the Incident, starting at 1."""
     digest: str
     text: str
 
 
 @dataclass(frozen=True, slots=True)
 class KeptEvent:
-    """What a sink has. ``place`` names it for people."""
+    """An event read from a sink. ``place`` is its human-readable location."""
 
     place: str
     text: str
     incident: str = ""
-    """The UID under which it is kept; empty where a sink keeps none beside the event."""
+    """The Incident UID in the storage key. Empty if the sink stores no separate key."""
     number: int = 0
 
 
 class EventSink(Protocol):
-    """Keeps audit events, each under the UID of its Incident and its number. It never replaces one."""
+    """An append-only store of audit events, keyed by Incident UID and sequence number."""
 
     async def append(self, event: AuditEvent) -> str:
-        """Keep one, within seconds; answers the digest of what is kept under its number.
+        """Store an event within seconds and return the digest stored under its key, or raise ``NotDelivered``.
 
-        That is another one where something else was there before. Who appends brings the events of an Incident one
-        after the other, and the last one again where it did not hear the answer. Raises ``NotDelivered``.
+        The digest differs if another event was already there. Callers append an Incident's events in order and resend
+        the last one if its response was lost.
         """
         ...
 
     def read(self) -> AsyncIterator[KeptEvent]:
-        """All that it has, those of an Incident in their order. Raises ``NotDelivered``."""
+        """Yield all stored events, in order within each Incident. May raise ``NotDelivered``."""
         ...

@@ -1,4 +1,4 @@
-"""Language models: they find words. Nothing is decided, planned or done by what they say."""
+"""The port for language models. Their output is only explanatory and never affects decisions or plans."""
 
 from __future__ import annotations
 
@@ -11,46 +11,46 @@ from typing import Any, Protocol, runtime_checkable
 
 @dataclass(frozen=True, slots=True)
 class Price:
-    """Of a million tokens, in US dollars, as it was on a day."""
+    """A model's price in US dollars per million tokens, as of the date ``on``."""
 
     input: Decimal
     output: Decimal
     on: date
     question: Decimal = Decimal(0)
-    """Of each question, beside its tokens."""
+    """The fixed price per request, in addition to tokens."""
 
     def of(self, input_tokens: int, output_tokens: int) -> Decimal:
-        """What a question with so many tokens costs."""
+        """Return the cost of a request with these token counts."""
         return self.question + (self.input * input_tokens + self.output * output_tokens) / 1_000_000
 
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """What a model is asked.
+    """A request to a model.
 
-    ``system`` is ours. ``evidence`` is text of others: redacted and marked as such by whoever asks.
+    ``system`` is the trusted prompt. ``evidence`` is untrusted text, which the caller must redact and delimit.
     """
 
     task: str
-    """Name of the task: small letters, digits and hyphens."""
+    """The task name: lowercase letters, digits and hyphens."""
     system: str
     evidence: str
     schema: Mapping[str, Any]
-    """JSON Schema of the answer: an object, without references and bounds, which some products refuse."""
+    """The response's JSON Schema: an object without references or bounds, which some providers reject."""
     max_tokens: int
-    """Of the answer."""
+    """The maximum response length."""
     seconds: float
-    """Until when an answer is of use."""
+    """The request timeout."""
 
     @property
     def input_tokens(self) -> int:
-        """An estimate, rather too high: prose has three to four bytes a token, and hashes and numbers about two."""
+        """A conservative token estimate. Prose has three to four bytes per token; hashes and numbers about two."""
         return (len(self.system.encode()) + len(self.evidence.encode()) + len(str(self.schema))) // 2
 
 
 @dataclass(frozen=True, slots=True)
 class Reply:
-    """What a model answered: text that should be JSON after the question's schema, and may be anything."""
+    """A model's response. ``text`` should be JSON matching the request's schema, but is not validated."""
 
     text: str
     model: str
@@ -60,35 +60,35 @@ class Reply:
     """In US dollars, by the model's price."""
     seconds: float
     sources: tuple[str, ...] = ()
-    """Titles or addresses of documents that a product names for its answer."""
+    """Titles or URLs of the documents that the provider cites."""
     incomplete: str = ""
     """The reason if the response was cut off or refused."""
 
 
 class LanguageModel(Protocol):
-    """One model of one product."""
+    """One model of one provider."""
 
     @property
     def model(self) -> str:
-        """Its name there."""
+        """The provider's name for the model."""
         ...
 
     @property
     def price(self) -> Price:
-        """What it costs."""
+        """The model's price."""
         ...
 
     @property
     def embeds(self) -> bool:
-        """Whether it compares texts and writes none.
+        """Whether this is an embedding model, which compares texts instead of generating them.
 
-        Then the evidence is a JSON list, and the answer has ``likenesses`` of the first text to each of the others. An
-        empty one is not sent, and its likeness is null.
+        Its evidence is a JSON list, and ``likenesses`` in the response gives the similarity of the first text to each
+        other one. Empty texts are not sent and get null.
         """
         ...
 
     async def ask(self, question: Question) -> Reply:
-        """One question, one try, within the question's seconds. Raises ``NotAnswered``."""
+        """Send one request without retries. Raises ``NotAnswered`` on failure or timeout."""
         ...
 
 
@@ -100,8 +100,8 @@ class ReasoningModel(Protocol):
 
 
 class Guardrail(Protocol):
-    """Reads what goes to a model, and what comes back."""
+    """A content filter for model input and output."""
 
     async def objection(self, text: str, *, answer: bool) -> str:
-        """Why the text may not pass; empty: it may. Raises ``NotAnswered`` where nobody can tell."""
+        """Return why the text is blocked, or an empty string. Raises ``NotAnswered`` if the check fails."""
         ...

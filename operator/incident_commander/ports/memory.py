@@ -1,4 +1,4 @@
-"""What is remembered of Incidents that ended, and which of them one is like."""
+"""The ports for storing past Incidents and finding similar ones."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Similar:
-    """One of the past. ``share``: how much of what marks the present one it has, from 0 to 1; ``common`` says what."""
+    """A similar past Incident. ``share`` is the fraction of features matched, and ``common`` lists them."""
 
     pattern: Pattern
     share: float
@@ -21,35 +21,35 @@ class Similar:
 
 @dataclass(frozen=True, slots=True)
 class Recalled:
-    """The most alike first. ``gaps``: what is not remembered, for people."""
+    """Search results, most similar first. ``gaps`` describes missing history to the user."""
 
     similar: Sequence[Similar]
     gaps: Sequence[str] = ()
 
 
 class IncidentMemory(Protocol):
-    """Remembers Incidents that ended, whether or not they still exist."""
+    """A searchable history of terminal Incidents, including deleted ones."""
 
     async def similar(self, to: Pattern) -> Recalled:
-        """Those that began before it and are like it. Raises ``ClusterError`` where they cannot be read."""
+        """Return similar Incidents that started before ``to``. May raise ``ClusterError``."""
         ...
 
 
 class PatternStore(Protocol):
-    """Keeps patterns, and finds those whose words are near to a text. Raises ``StoreError``."""
+    """A store of Incident patterns with text similarity search. Methods may raise ``StoreError``."""
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
-        """Those that are like it, the nearest first."""
+        """Return up to ``most`` patterns similar to the text, nearest first."""
         ...
 
     async def listed(self) -> Sequence[Pattern]:
-        """All that it keeps, in no order."""
+        """Return all stored patterns, unordered."""
         ...
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """Add them; one with a UID that is there already takes its place."""
+        """Insert patterns, replacing any with the same UID."""
         ...
 
     async def forget(self, uids: Collection[str]) -> None:
-        """Delete them for good. One that is not there is no error."""
+        """Delete patterns permanently, ignoring unknown UIDs."""
         ...

@@ -1,4 +1,4 @@
-"""A Prometheus, and what it is asked."""
+"""The port for Prometheus queries."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from typing import Protocol
 
 @dataclass(frozen=True, slots=True)
 class Query:
-    """A Prometheus query that code can name.
+    """A named Prometheus query.
 
-    ``name`` and ``params`` say what is asked (the rehearsal answers from them); ``promql`` is what a
-    real Prometheus evaluates. ``unit`` is the base unit of the values ("bytes", "cores", "ratio", ...).
+    The simulator responds from ``name`` and ``params``; Prometheus evaluates ``promql``. ``unit`` is the values' base
+    unit, such as "bytes", "cores" or "ratio".
     """
 
     name: str
@@ -31,12 +31,12 @@ class Series:
 
 
 class Metrics(Protocol):
-    """A Prometheus. Both methods raise MetricsUnavailable; an empty answer means "no data"."""
+    """A Prometheus client. Methods may raise MetricsUnavailable; an empty result means no data."""
 
     async def query(self, query: Query, at: datetime) -> list[Series]:
-        """Instant query; each series has one point."""
+        """Run an instant query. Each series has one point."""
         ...
 
     async def query_range(self, query: Query, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
-        """Range query."""
+        """Run a range query."""
         ...

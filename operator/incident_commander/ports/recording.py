@@ -1,4 +1,4 @@
-"""What an incident bundle holds beside objects."""
+"""The port for an incident bundle's logs, metrics, alerts and notes."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ if TYPE_CHECKING:
     from incident_commander.api.incident import Alert
 
 UNNAMED = "unnamed"
-"""In place of a pod and a container that nothing names."""
+"""The placeholder for an unknown pod or container name."""
 
 
 @dataclass(frozen=True, slots=True)
 class LogPlace:
-    """Where a container's log is kept; ``previous`` is the container before the last restart."""
+    """The identity of a container log. ``previous`` selects the instance before the last restart."""
 
     namespace: str
     pod: str
@@ -28,32 +28,32 @@ class LogPlace:
 
 
 class Recording(Protocol):
-    """What an incident bundle holds beside objects. What is missing or broken is a finding."""
+    """A bundle's content other than objects. Missing or corrupt parts are reported by ``findings``."""
 
     def log_places(self) -> Sequence[LogPlace]:
-        """The logs that are there."""
+        """List the available logs."""
         ...
 
     def log(self, place: LogPlace) -> AbstractContextManager[BinaryIO]:
-        """A log from its beginning to its end, seekable, in UTF-8. Raises LogsUnavailable where it cannot be opened."""
+        """Open a whole log as a seekable UTF-8 stream, or raise LogsUnavailable."""
         ...
 
     def series(self) -> Mapping[str, Sequence[Series]]:
-        """All recorded series, by the name that their query was recorded under."""
+        """Return all recorded series by query name."""
         ...
 
     def notes(self) -> Mapping[str, str]:
-        """Output of other tools, by name."""
+        """Return the output of other tools by name."""
         ...
 
     def alerts(self) -> Sequence[Alert]:
-        """The alerts that were active."""
+        """Return the alerts that were active."""
         ...
 
     def versions(self) -> Sequence[Version]:
-        """What the journal of changes remembered, the newest first."""
+        """Return the recorded change history, newest first."""
         ...
 
     def findings(self) -> Sequence[str]:
-        """What is missing or broken, as far as it was looked at."""
+        """Describe the missing or corrupt parts found so far."""
         ...

@@ -6,95 +6,95 @@ from collections.abc import Sequence
 
 
 class Telemetry:
-    """Counts what happens, for the operator's own metrics. Never fails, never decides anything. This one forgets.
+    """Hooks for the operator's own metrics. They never fail or affect decisions, and this base class does nothing.
 
-    Arguments are values of small fixed sets (phases, roles, reasons), never names of objects.
+    String arguments are low-cardinality values such as phases, roles and reasons, never object names.
     """
 
     def incident_opened(self, severity: str) -> None:
-        """An Incident was taken up."""
+        """Count an opened Incident."""
 
     def incident_ended(self, outcome: str, severity: str, cause: str, seconds: float) -> None:
-        """An Incident reached its end, so long after it was created; ``cause`` is the likeliest one."""
+        """Record a finished Incident, with its duration and most likely cause."""
 
     def recovered(self, outcome: str, seconds: float) -> None:
-        """Recovery was proven, so long after the first alert began to fire."""
+        """Record the time from the first alert to verified recovery."""
 
     def felt(self, severity: str, minutes: float, cost: float, currency: str) -> None:
-        """What an Incident that is over cost; ``currency`` is empty where no money is known."""
+        """Record a finished Incident's impact. ``currency`` is empty if the cost is unknown."""
 
     def phase_changed(self, from_phase: str, to_phase: str, seconds: float | None) -> None:
-        """An Incident moved on after so long in ``from_phase``; None when its beginning was not seen."""
+        """Record a transition and the time spent in ``from_phase``, which is None if unknown."""
 
     def diagnosed(self, causes: Sequence[str], gaps: int) -> None:
-        """A diagnosis was put on record: causes, likeliest first, and how many things could not be read."""
+        """Record a diagnosis: its causes, most likely first, and the number of evidence gaps."""
 
     def statement_made(self, role: str, type_: str) -> None:
-        """An agent wrote a statement."""
+        """Count a statement published by an agent."""
 
     def statement_refused(self, role: str, reason: str) -> None:
-        """A statement or vote did not count."""
+        """Count an invalid statement or vote."""
 
     def vote_cast(self, role: str, decision: str, reason: str) -> None:
-        """An agent voted."""
+        """Count a vote."""
 
     def dissented(self, role: str, decision: str) -> None:
-        """A vote differs from what its round decided; ``Silent`` is none in time."""
+        """Count a vote that differs from the round's result. ``Silent`` means no vote before the deadline."""
 
     def round_decided(self, decision: str, seconds: float) -> None:
-        """A round ended, so long after it was opened."""
+        """Record a voting round's result and duration."""
 
     def agent_quarantined(self, role: str, offence: str) -> None:
-        """An agent lost its vote."""
+        """Count an agent being quarantined."""
 
     def approval_requested(self) -> None:
-        """A person is asked."""
+        """Count an approval request."""
 
     def approval_ended(self, decision: str, seconds: float) -> None:
-        """The wait for a person ended: Approved, Rejected, Expired or Overtaken."""
+        """Record an approval's wait time and result: Approved, Rejected, Expired or Overtaken."""
 
     def guard_refused(self, guard: str, reason: str, effect: str) -> None:
-        """A guard did not allow a plan: Refused for good, or Waiting."""
+        """Count a guard denial. ``effect`` is Refused (permanent) or Waiting."""
 
     def step_finished(self, action: str, outcome: str) -> None:
-        """The executor carried out a step or took it back, or did not."""
+        """Count the outcome of applying or undoing a step."""
 
     def verified(self, result: str) -> None:
-        """An attempt was measured."""
+        """Count a verification result."""
 
     def notified(self, result: str) -> None:
-        """People were told, or were not: Sent, Failed or Dropped."""
+        """Count a notification result: Sent, Failed or Dropped."""
 
     def delivered(self, destination: str, seconds: float) -> None:
-        """A destination of messages, of which there are few, took one so long after it was to be sent."""
+        """Record a notification's delivery latency."""
 
     def undelivered(self, destination: str) -> None:
-        """It did not take one, and that counts."""
+        """Count a failed delivery."""
 
     def model_asked(self, task: str, model: str, result: str, seconds: float | None) -> None:
-        """A question to a language model, of which there are few; None: it gave no answer."""
+        """Record a language model request. ``seconds`` is None if there was no response."""
 
     def model_paid(self, task: str, model: str, dollars: float) -> None:
-        """What such a question cost."""
+        """Record the cost of a language model request."""
 
     def model_read(self, task: str, model: str, read: int, wrote: int, *, saved: float) -> None:
-        """Tokens of an answer, and the US dollars that the dearest model would have cost more."""
+        """Record input and output tokens, and the US dollars saved compared with the most expensive model."""
 
     def model_capped(self, scope: str, period: str) -> None:
-        """A cap on their costs is reached: Cluster or Namespace; counted once for each hour, day or month."""
+        """Count a Cluster or Namespace spending cap being reached, once per period."""
 
     def models_unusable(self) -> None:
-        """No language model is asked by this process, since they are configured wrongly."""
+        """Record that language models are disabled by invalid configuration."""
 
     def claims_dropped(self, task: str, model: str, number: int) -> None:
-        """Claims of a language model that no evidence bears."""
+        """Count language model claims dropped for lack of evidence."""
 
     def audited(self, sink: str, result: str, events: int) -> None:
-        """A sink, of which there are few, and audit events: Taken, Failed (to be tried again) or Lost."""
+        """Count audit events by sink and result: Taken, Failed (will be retried) or Lost."""
 
     def undone(self, result: str) -> None:
-        """An attempt was to be taken back: Undone or Failed."""
+        """Count an undo result: Undone or Failed."""
 
 
 class Uncounted(Telemetry):
-    """``Telemetry`` that nobody reads: rehearsals, tests, the command line."""
+    """A no-op ``Telemetry`` for simulations, tests and the CLI."""

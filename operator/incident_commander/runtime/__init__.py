@@ -1,1 +1,1 @@
-"""What every process has: Kopf handlers, a work queue, a Lease. One file for each process. Only ``cli`` starts them."""
+"""Process wiring: the Kopf watch, work queues, Leases and components. Only ``cli`` starts processes."""

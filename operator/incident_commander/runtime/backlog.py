@@ -1,7 +1,7 @@
-"""Incidents that are resolved or closed, and not archived yet: read beside the watch, and not before it.
+"""Background listing of Resolved and Closed Incidents that are not yet archived.
 
-There are thousands after an upgrade or a restored backup. A watch that begins after minutes of listing finds its
-version expired, and all would be listed again while nobody hears of new Incidents.
+There can be thousands after an upgrade or restore. Listing them before the watch could take so long that its
+resourceVersion expires, forcing a relist while new Incidents go unnoticed.
 """
 
 from __future__ import annotations
@@ -21,52 +21,52 @@ from incident_commander.evidence import fields
 from incident_commander.ports.cluster import PAGE
 
 PHASES = (Phase.RESOLVED, Phase.CLOSED)
-"""Not Escalated: what people have claimed of those must be known before anything is done."""
+"""Escalated is excluded, because claims on those Incidents must be known before any fix runs."""
 PAUSE_SECONDS, AGAIN_SECONDS = 0.25, 10.0
-"""Between two pages; and after a failure."""
+"""The delay between pages, and the delay after a failure."""
 
 _log = structlog.get_logger(__name__)
 
 
 class Backlog:
-    """Gives each to ``tell``, unless the watch has shown it meanwhile: that may be newer."""
+    """A reader that passes each backlog Incident to ``tell``, unless the watch has delivered it, possibly newer."""
 
     def __init__(self, cluster: KubernetesCluster, tell: Callable[[Mapping[str, Any]], None]) -> None:
         self._cluster = cluster
-        self._tell = tell
-        self._shown: set[str] = set()
-        self._reading: asyncio.Task[None] | None = None
+        self._deliver = tell
+        self._watched_uids: set[str] = set()
+        self._task: asyncio.Task[None] | None = None
 
     def begin(self) -> None:
-        """Call it once the list of all others has its version: what ends before that is found here, the rest there."""
+        """Start reading. Call this after the main list has its resourceVersion, so that no Incident is missed."""
         self.end()
-        self._reading = asyncio.create_task(self._read(), name="backlog")
+        self._task = asyncio.create_task(self._read(), name="backlog")
 
     def end(self) -> None:
-        """Read no further."""
-        if self._reading is not None:
-            self._reading.cancel()
-        self._shown.clear()
+        """Stop reading."""
+        if self._task is not None:
+            self._task.cancel()
+        self._watched_uids.clear()
 
     def shown(self, body: Mapping[str, Any]) -> None:
-        """The watch has told of it."""
-        if self._reading is not None and not self._reading.done():
-            self._shown.add(fields.text(body, "metadata", "uid"))
+        """Record that the watch has delivered this Incident."""
+        if self._task is not None and not self._task.done():
+            self._watched_uids.add(fields.text(body, "metadata", "uid"))
 
     async def _read(self) -> None:
         for phase in PHASES:
             while True:
                 try:
-                    await self._of(phase)
+                    await self._read_phase(phase)
                     break
                 except ClusterError as error:
-                    _log.warning("Incidents that have ended were not read; trying again", error=str(error))
+                    _log.warning("Cannot list finished Incidents; retrying", error=str(error))
                     await asyncio.sleep(AGAIN_SECONDS)
 
-    async def _of(self, phase: Phase) -> None:
+    async def _read_phase(self, phase: Phase) -> None:
         async for page in self._cluster.pages(INCIDENT, labels=NOT_ARCHIVED, fields=f"status.phase={phase}", size=PAGE):
             for body in page:
-                if fields.text(body, "metadata", "uid") not in self._shown:
-                    self._tell(body)
+                if fields.text(body, "metadata", "uid") not in self._watched_uids:
+                    self._deliver(body)
             if len(page) >= PAGE:
                 await asyncio.sleep(PAUSE_SECONDS)

@@ -1,4 +1,4 @@
-"""The components, each put into a process, which imports what it runs: its programs alone take tens of MiB."""
+"""Functions that add each component to a process. Imports are local, because unused code costs tens of MiB."""
 
 from __future__ import annotations
 
@@ -34,12 +34,12 @@ if TYPE_CHECKING:
     from incident_commander.gateway.tls import Certificate
 
 _BACKLOG = 2048
-_RECENT_SECONDS = 1.0
-"""How old the lists of those may be who decide and vote. The executor reads everything anew before it writes."""
+_LIST_CACHE_SECONDS = 1.0
+"""The list cache TTL for the coordinator and agents. The executor always reads live data before writing."""
 
 
 def add_coordinator(process: Process) -> None:
-    """Reconciles Incidents: gather, decide, record."""
+    """Add the coordinator, with its notification, audit and retention tasks."""
     from incident_commander.coordinator.accounts import Accounts
     from incident_commander.coordinator.experience import Experience
     from incident_commander.coordinator.policy_status import PolicyReviewer
@@ -50,7 +50,7 @@ def add_coordinator(process: Process) -> None:
     from incident_commander.runtime.deciding import add_decisions
     from incident_commander.runtime.notifying import Notifying
 
-    cluster = process.cluster("coordinator").remembering(_RECENT_SECONDS, {AGENT, REMEDIATION_POLICY})
+    cluster = process.cluster("coordinator").remembering(_LIST_CACHE_SECONDS, {AGENT, REMEDIATION_POLICY})
     notifying = Notifying(process, cluster)
     experience = Experience(cluster, process.clock, process.settings.namespace)
     coordinator = Coordinator(
@@ -101,7 +101,7 @@ def add_coordinator(process: Process) -> None:
 
 
 def add_executor(process: Process) -> None:
-    """Carries out certified plans."""
+    """Add the executor, which applies certified plans."""
     from incident_commander.executor.reconciler import Executor, ExecutorSettings
 
     cluster = process.cluster("executor")
@@ -114,11 +114,11 @@ def add_executor(process: Process) -> None:
         ),
         telemetry=process.telemetry,
         term=lease.term,
-        history=_history(process, cluster),
+        history=_build_history(process, cluster),
     )
     gauge = BreakerGauge(process.registry)
     process.serve(partial(watch_breaker, cluster, gauge, process.settings.namespace, process.stop))
-    # Many, since most of what a fix takes is waiting, and one whose webhook hangs waits for half a minute.
+    # Extra workers: fixes mostly wait, for up to 30 seconds if an admission webhook hangs.
     queue = process.add("executor", executor.reconcile, execution_interest, lease, workers=4)
     executor.wake = lambda namespace, name: queue.add(Key(namespace, name))
     # An undo has workers of its own: it never waits behind fixes whose API server or webhook hangs.
@@ -131,14 +131,14 @@ def add_executor(process: Process) -> None:
 def add_agent(
     process: Process, role: Role, name: str, key: SigningKey, runbooks: list[Runbook], source: EvidenceSource | None
 ) -> None:
-    """One agent. ``source`` is shared by agents of one process; None: it gathers with its own identity."""
+    """Add one agent. Without a shared ``source``, it gathers evidence with its own identity."""
     from incident_agents.assembly import build_agent
     from incident_agents.runner import AgentIdentity, AgentRunner
     from incident_commander.history.changes.watched import WRITERS
     from incident_commander.runtime.journaling import Journaling
 
     component = f"agent-{name}"
-    cluster = process.cluster(component).remembering(_RECENT_SECONDS)
+    cluster = process.cluster(component).remembering(_LIST_CACHE_SECONDS)
     agent = build_agent(
         role,
         cluster=cluster,
@@ -148,7 +148,7 @@ def add_agent(
         source=source,
         operator_namespace=process.settings.namespace,
         disabled_actions=process.settings.disabled_actions,
-        history=_history(process, cluster),
+        history=_build_history(process, cluster),
     )
     lease = process.lease(component, cluster, {ANNOTATION_KEY_ID: key.key_id})
     runner = AgentRunner(
@@ -174,13 +174,13 @@ def add_agent(
         process.serve(partial(journaling.run, process.stop))
 
 
-def _history(process: Process, cluster: Cluster) -> ChangeHistory | None:
-    """What the journals remember, as that identity may read it; None where none are kept."""
+def _build_history(process: Process, cluster: Cluster) -> ChangeHistory | None:
+    """Return a change history reader that uses ``cluster``, or None if change journals are disabled."""
     return Memory(cluster, process.clock.now, process.settings.namespace) if process.settings.changes else None
 
 
 def add_gateway(process: Process) -> None:
-    """Receives alerts."""
+    """Add the gateway, which receives alerts."""
     from incident_commander.gateway.app import create_app
     from incident_commander.gateway.authentication import ClusterReviewer
     from incident_commander.gateway.server import server
@@ -197,13 +197,13 @@ def add_gateway(process: Process) -> None:
     cluster = process.cluster("gateway")
     reviewer = ClusterReviewer(cluster, process.clock, settings) if process.settings.gateway_tokens else None
     app = create_app(cluster, reviewer, process.clock, settings, process.registry)
-    certificate = _certificate(process.settings)
+    certificate = _load_certificate(process.settings)
     web = server(app, settings, certificate)
-    # The process listens to signals itself, and tells the server.
+    # The process handles signals and stops the server itself.
     web.capture_signals = contextlib.nullcontext  # type: ignore[method-assign,assignment]
 
     async def serve() -> None:
-        # Bound here: the server would end the process where the address is taken, and say less.
+        # Bind here: if the address is in use, uvicorn would exit with a less helpful error.
         serving = asyncio.create_task(web.serve(sockets=[listen(bind)]))
         stopping = asyncio.create_task(process.stop.wait())
         renewing = asyncio.create_task(certificate.keep()) if certificate is not None else None
@@ -218,15 +218,15 @@ def add_gateway(process: Process) -> None:
     process.serve(serve)
 
 
-def _certificate(settings: Settings) -> Certificate | None:
+def _load_certificate(settings: Settings) -> Certificate | None:
     from incident_commander.gateway.tls import Certificate, TlsFiles
 
-    found, key = settings.gateway_tls_cert_file, settings.gateway_tls_key_file
-    return Certificate(TlsFiles(found, key)) if found is not None and key is not None else None
+    certificate, key = settings.gateway_tls_cert_file, settings.gateway_tls_key_file
+    return Certificate(TlsFiles(certificate, key)) if certificate is not None and key is not None else None
 
 
 def listen(bind: Address) -> socket.socket:
-    """A listening socket. Raises ``ConfigurationError`` when the address is taken or is not ours."""
+    """Open a listening socket. Raises ``ConfigurationError`` if the address cannot be bound."""
     family = socket.AF_INET6 if ":" in bind.host else socket.AF_INET
     try:
         return socket.create_server((bind.host, bind.port), family=family, backlog=_BACKLOG)
@@ -237,18 +237,18 @@ def listen(bind: Address) -> socket.socket:
 
 
 def read_key(path: Path | None, setting: str, role: str) -> SigningKey:
-    """An agent's private key. Raises ``ConfigurationError`` that says how to make one."""
-    how = f"make one with `incident-commander keygen ROLE --name {role} | kubectl apply -f -`"
+    """Read an agent's private key, or raise ``ConfigurationError`` with instructions to create one."""
+    hint = f"make one with `incident-commander keygen ROLE --name {role} | kubectl apply -f -`"
     if path is None:
-        raise ConfigurationError(f"{PREFIX}{setting} is not set: agent {role} has no signing key; {how}")
+        raise ConfigurationError(f"{PREFIX}{setting} is not set: agent {role} has no signing key; {hint}")
     try:
         return SigningKey.from_pem(path.read_bytes())
     except OSError as error:
-        raise ConfigurationError(f"{PREFIX}{setting}: {path} cannot be read ({error.strerror}); {how}") from error
+        raise ConfigurationError(f"{PREFIX}{setting}: {path} cannot be read ({error.strerror}); {hint}") from error
 
 
 def add_one_agent(process: Process, role: Role) -> None:
-    """The agent that a process of its own runs."""
+    """Add the agent of a single-agent process, using the configured name and key."""
     from incident_commander.planning.runbooks import builtin_runbooks
 
     settings = process.settings
@@ -258,7 +258,7 @@ def add_one_agent(process: Process, role: Role) -> None:
 
 
 def add_everything(process: Process) -> None:
-    """All components in one process, for development. The agents share what they read, nothing else."""
+    """Add all components to one process, for development. The agents share only their evidence source."""
     from incident_agents.evidence_source import EvidenceSource
     from incident_commander.planning.runbooks import builtin_runbooks
 
@@ -278,7 +278,7 @@ def add_everything(process: Process) -> None:
         process.metrics,
         process.clock,
         operator_namespace=settings.namespace,
-        history=_history(process, cluster),
+        history=_build_history(process, cluster),
     )
     runbooks = builtin_runbooks()
     for role, key in keys.items():

@@ -1,4 +1,4 @@
-"""Buttons in chats are listened to by whoever holds the coordinator's Lease, where a destination says how."""
+"""Handling of chat buttons by the coordinator's Lease holder."""
 
 from __future__ import annotations
 
@@ -20,26 +20,26 @@ from incident_commander.runtime.lease import LeaseHold
 from incident_commander.runtime.process import Process
 from incident_commander.settings import PREFIX, Settings
 
-_LISTENING = "appTokenFile"
-"""The option of a destination by which its buttons are listened to."""
+_BUTTONS_OPTION = "appTokenFile"
+"""The destination option that enables buttons."""
 _LOOK_SECONDS = 1.0
 _PAUSE_SECONDS = 30.0
-"""Before a chat that could not be listened to is tried again."""
+"""The delay before reconnecting to a chat after a failure."""
 
 _log = structlog.get_logger("incident_commander.decisions")
 
 
 def add_decisions(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
-    """Carry out what people decide in chats. Nothing runs where no destination is listened to."""
+    """Start a button listener for each destination that enables buttons."""
     decisions = Decisions(cluster, process.person, partial(people, process.settings), process.clock)
     entries, _ = read_destinations(process.settings)
-    for name, found in entries.items():
-        if _LISTENING in found.options:
-            process.serve(partial(listen, name, SlackButtons(found.options), decisions.answer, lease, process.stop))
+    for name, entry in entries.items():
+        if _BUTTONS_OPTION in entry.options:
+            process.serve(partial(listen, name, SlackButtons(entry.options), decisions.answer, lease, process.stop))
 
 
 def people(settings: Settings) -> Mapping[tuple[str, str], str]:
-    """Who may decide, as the file says now. Raises ``ConfigurationError``."""
+    """Read the mapping of chat users to Kubernetes users. May raise ``ConfigurationError``."""
     file = settings.notify_people_file
     if file is None:
         return {}
@@ -50,7 +50,7 @@ def people(settings: Settings) -> Mapping[tuple[str, str], str]:
 
 
 async def listen(name: str, chat: Chat, answer: Answer, lease: LeaseHold, stop: asyncio.Event) -> None:
-    """Until ``stop``, and only while the Lease is held. No trouble of a chat ends the process."""
+    """Receive button presses while the Lease is held, until ``stop``. Chat errors are logged and retried."""
     while not stop.is_set():
         if not lease.held():
             await _wait(stop, _LOOK_SECONDS)
@@ -59,10 +59,12 @@ async def listen(name: str, chat: Chat, answer: Answer, lease: LeaseHold, stop: 
         while lease.held() and not stop.is_set() and not listening.done():
             await asyncio.wait({listening}, timeout=_LOOK_SECONDS)
         listening.cancel()
-        (ended,) = await asyncio.gather(listening, return_exceptions=True)
-        if isinstance(ended, Exception):
-            defect = None if isinstance(ended, IncidentCommanderError) else ended
-            _log.error("Buttons are not listened to", destination=name, problem=str(ended), exc_info=defect)
+        (result,) = await asyncio.gather(listening, return_exceptions=True)
+        if isinstance(result, Exception):
+            defect = None if isinstance(result, IncidentCommanderError) else result
+            _log.error(
+                "Cannot receive chat button presses; retrying", destination=name, problem=str(result), exc_info=defect
+            )
             await _wait(stop, _PAUSE_SECONDS)
 
 

@@ -1,4 +1,4 @@
-"""Which destinations messages have: those of ``NOTIFY_DESTINATIONS_FILE``, and the webhook of ``NOTIFY_URL``."""
+"""Notification destinations from ``NOTIFY_DESTINATIONS_FILE`` and ``NOTIFY_URL``."""
 
 from __future__ import annotations
 
@@ -11,65 +11,65 @@ from incident_commander.runtime.drivers import Configured, entries, read_yaml
 from incident_commander.settings import PREFIX, Settings
 
 WEBHOOK = "webhook"
-"""The destination that ``NOTIFY_URL`` names, the same one whatever its format."""
+"""The name of the ``NOTIFY_URL`` destination, regardless of its format."""
 CONFIG_MAP, FILE = "notification-destinations", "destinations.yaml"
-"""Where the chart has the file."""
+"""The chart's ConfigMap and key for the file."""
 MOST = 16
-"""As many as ``Incident.status.delivered`` has room for."""
+"""The maximum length of ``Incident.status.delivered``."""
 
 
 def configured(settings: Settings) -> dict[str, Configured[Destination]]:
-    """All of them by name. Raises ``ConfigurationError``."""
-    found, problems = read_destinations(settings)
+    """Return all destinations by name. Raises ``ConfigurationError`` if any is invalid."""
+    destinations, problems = read_destinations(settings)
     if problems:
         raise ConfigurationError(next(iter(problems.values())))
-    return found
+    return destinations
 
 
 def read_destinations(settings: Settings) -> tuple[dict[str, Configured[Destination]], dict[str, str]]:
     """Return the well-formed destinations and the errors of the others, by name ("" for the whole file)."""
-    found: dict[str, Configured[Destination]] = {}
+    destinations: dict[str, Configured[Destination]] = {}
     problems: dict[str, str] = {}
     if (file := settings.notify_destinations_file) is not None:
         where = f"{PREFIX}NOTIFY_DESTINATIONS_FILE: {file}"
         try:
-            found, errors = _parse_each(file.read_text(encoding="utf-8"))
+            destinations, errors = _parse_each(file.read_text(encoding="utf-8"))
             problems = {name: f"{where}: {error}" for name, error in errors.items()}
         except (OSError, UnicodeDecodeError) as error:
             problems[""] = f"{where} cannot be read: {error}"
         except ConfigurationError as error:
             problems[""] = f"{where}: {error}"
-    of_old = {"url": settings.notify_url, "urlFile": settings.notify_url_file, "tokenFile": settings.notify_token_file}
-    options = {name: str(value) for name, value in of_old.items() if value is not None}
+    legacy = {"url": settings.notify_url, "urlFile": settings.notify_url_file, "tokenFile": settings.notify_token_file}
+    options = {name: str(value) for name, value in legacy.items() if value is not None}
     if options.keys() & {"url", "urlFile"}:
-        if WEBHOOK in found:
+        if WEBHOOK in destinations:
             problems[""] = (
                 f"{PREFIX}NOTIFY_DESTINATIONS_FILE: {WEBHOOK} is the destination that {PREFIX}NOTIFY_URL or "
                 f"{PREFIX}NOTIFY_URL_FILE names; choose another name, or leave that setting out"
             )
-        found[WEBHOOK] = Configured(BY_FORMAT[settings.notify_format], options)
-    if len(found) > MOST:
-        problems[""] = f"there are {len(found)} destinations of messages; at most {MOST} can be served"
-    return dict(list(found.items())[:MOST]), problems
+        destinations[WEBHOOK] = Configured(BY_FORMAT[settings.notify_format], options)
+    if len(destinations) > MOST:
+        problems[""] = f"there are {len(destinations)} notification destinations; at most {MOST} are supported"
+    return dict(list(destinations.items())[:MOST]), problems
 
 
 def _parse_each(text: str) -> tuple[dict[str, Configured[Destination]], dict[str, str]]:
     document = read_yaml(text)
     if not isinstance(document, Mapping):
-        return _entries(document), {}
-    found, errors = dict[str, Configured[Destination]](), dict[str, str]()
+        return _parse_entries(document), {}
+    destinations, errors = dict[str, Configured[Destination]](), dict[str, str]()
     for name, entry in document.items():
         try:
-            found |= _entries({name: entry})
+            destinations |= _parse_entries({name: entry})
         except ConfigurationError as error:
             errors[name] = str(error)
-    return found, errors
+    return destinations, errors
 
 
 def parsed(text: str) -> dict[str, Configured[Destination]]:
-    """The file's content: ``NAME: {type: slack, ...}``. Raises ``ConfigurationError`` that says where and what."""
-    return _entries(read_yaml(text))
+    """Parse entries of the form ``NAME: {type: slack, ...}``, or raise ``ConfigurationError``."""
+    return _parse_entries(read_yaml(text))
 
 
-def _entries(document: object) -> dict[str, Configured[Destination]]:
+def _parse_entries(document: object) -> dict[str, Configured[Destination]]:
     return entries(document, DRIVERS, "a destination", "{type: slack, urlFile: ...}")

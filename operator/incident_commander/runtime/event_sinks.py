@@ -1,4 +1,4 @@
-"""Which sinks audit events have: those of ``AUDIT_SINKS_FILE``."""
+"""Audit sinks from ``AUDIT_SINKS_FILE``."""
 
 from __future__ import annotations
 
@@ -14,57 +14,57 @@ from incident_commander.settings import PREFIX
 
 Found = TypeVar("Found")
 CONFIG_MAP, FILE = "audit-sinks", "sinks.yaml"
-"""Where the chart has the file."""
+"""The chart's ConfigMap and key for the file."""
 MOST = 4
-"""As many as ``Incident.status.recorded`` has room for."""
+"""The maximum length of ``Incident.status.recorded``."""
 
 
 _EXAMPLE = "{type: file, path: /var/lib/incident-commander/events.jsonl}"
 
 
 def configured(file: Path | None) -> dict[str, Configured[EventSink]]:
-    """All of them by name. Raises ``ConfigurationError``."""
+    """Return all sinks by name. Raises ``ConfigurationError`` if any is invalid."""
     return _read(file, parsed) if file is not None else {}
 
 
 def usable(file: Path) -> tuple[dict[str, EventSink], dict[str, str]]:
-    """Those that can be used, and why the others cannot, by name; ``CONFIG_MAP`` where it is about all of them."""
-    good = dict[str, EventSink]()
+    """Return the usable sinks and the others' errors, by name. A file-level error has the key ``CONFIG_MAP``."""
+    sinks = dict[str, EventSink]()
     try:
-        found, wrong = _read(file, sorted_out)
+        valid, errors = _read(file, sorted_out)
     except ConfigurationError as error:
-        return good, {CONFIG_MAP: str(error)}
-    for name, one in found.items():
+        return sinks, {CONFIG_MAP: str(error)}
+    for name, entry in valid.items():
         try:
-            good[name] = one.make()
+            sinks[name] = entry.make()
         except ConfigurationError as error:
-            wrong[name] = str(error)
-    return good, wrong
+            errors[name] = str(error)
+    return sinks, errors
 
 
 def parsed(text: str) -> dict[str, Configured[EventSink]]:
-    """The file's content: ``NAME: {type: postgresql, ...}``. Raises ``ConfigurationError`` that says where and what."""
-    return _entries(read_yaml(text))
+    """Parse entries of the form ``NAME: {type: postgresql, ...}``, or raise ``ConfigurationError``."""
+    return _parse_entries(read_yaml(text))
 
 
 def sorted_out(text: str) -> tuple[dict[str, Configured[EventSink]], dict[str, str]]:
-    """Those that are written as they must be, and what is wrong with the others. Raises ``ConfigurationError``."""
-    told, good, wrong = read_yaml(text), dict[str, Configured[EventSink]](), dict[str, str]()
-    if not isinstance(told, Mapping) or len(told) > MOST:
-        _entries(told)
-    for name, entry in told.items():
+    """Return the valid entries and the others' errors. Raises ``ConfigurationError`` for a file-level error."""
+    document, valid, errors = read_yaml(text), dict[str, Configured[EventSink]](), dict[str, str]()
+    if not isinstance(document, Mapping) or len(document) > MOST:
+        _parse_entries(document)
+    for name, entry in document.items():
         try:
-            good |= _entries({name: entry})
+            valid |= _parse_entries({name: entry})
         except ConfigurationError as error:
-            wrong[name] = str(error)
-    return good, wrong
+            errors[name] = str(error)
+    return valid, errors
 
 
-def _entries(told: object) -> dict[str, Configured[EventSink]]:
-    found = entries(told, DRIVERS, "a sink", _EXAMPLE)
-    if len(found) > MOST:
-        raise ConfigurationError(f"there are {len(found)} sinks of audit events; at most {MOST} can be served")
-    return found
+def _parse_entries(document: object) -> dict[str, Configured[EventSink]]:
+    sinks = entries(document, DRIVERS, "a sink", _EXAMPLE)
+    if len(sinks) > MOST:
+        raise ConfigurationError(f"there are {len(sinks)} audit sinks; at most {MOST} are supported")
+    return sinks
 
 
 def _read(file: Path, read: Callable[[str], Found]) -> Found:

@@ -17,23 +17,23 @@ _NOT_USABLE = "LanguageModelsNotUsable"
 
 
 def add_explanations(process: Process, cluster: Cluster, lease: LeaseHold) -> None:
-    """Have Incidents explained while the Lease is held; without models that can be used, people are told so."""
+    """Add the reconciler that explains Incidents. If the model configuration is invalid, report that instead."""
     try:
-        found = configured(process.settings)
+        config = configured(process.settings)
     except ConfigurationError as error:
-        place = (process.settings.namespace, "language-models")
-        message = f"No language model is asked, and Incidents go on without: {error}"
-        unusable = Unusable(cluster, process.clock, place, _NOT_USABLE, message)
+        config_map = (process.settings.namespace, "language-models")
+        message = f"Language models are disabled; Incidents are handled without them: {error}"
+        unusable = Unusable(cluster, process.clock, config_map, _NOT_USABLE, message)
         process.telemetry.models_unusable()
         process.repeat("explanations", unusable.tell, lease)
         return
     caps = CapNews(cluster, process.clock, process.settings.namespace, process.telemetry)
-    ledger = Ledger(cluster, process.clock, process.settings.namespace, found.limits, caps.tell)
+    ledger = Ledger(cluster, process.clock, process.settings.namespace, config.limits, caps.tell)
     explanations = Explanations(
         cluster,
         process.clock,
-        Models(found.models, found.routes, ledger, found.guardrail, process.telemetry),
-        language=found.language,
+        Models(config.models, config.routes, ledger, config.guardrail, process.telemetry),
+        language=config.language,
         operator_namespace=process.settings.namespace,
     )
     process.add("explanations", explanations.reconcile, explanations.interest, lease)

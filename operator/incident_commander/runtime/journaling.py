@@ -1,6 +1,6 @@
-"""Keeps a journal of changes: a watch for each kind of objects, and few writes.
+"""The change journal's writer, with one watch per kind and batched writes.
 
-Each kind is followed by itself, unlike Incidents (``watcher``): where one is refused or missing, the others go on.
+The watches are independent, so a forbidden or missing kind does not affect the others.
 """
 
 from __future__ import annotations
@@ -24,20 +24,20 @@ from incident_commander.history.changes.watched import LABEL, WATCHED
 from incident_commander.ports import Clock
 
 SOON, SELDOM = timedelta(seconds=2), timedelta(seconds=30)
-"""A change is stored soon, since an alert may follow it; where changes never end, they are stored together."""
+"""The write delay after a change, kept short because an alert may follow, and the interval under constant churn."""
 SAVED = 30
-"""Writes that a quiet time saves up: a release changes many things, and then most goes wrong."""
+"""The burst of writes allowed after a quiet period. Releases change many objects and cause most failures."""
 ALIVE = timedelta(minutes=5)
-_LOOK_SECONDS = 1.0
-_AGAIN_SECONDS = 5.0
+_POLL_SECONDS = 1.0
+_RETRY_SECONDS = 5.0
 _REFUSED_SECONDS = 600.0
-"""A kind that is not installed, or may not be watched, is tried again that often."""
+"""The retry interval for a kind that is not installed or is forbidden."""
 
 _log = structlog.get_logger("incident_commander.agents.changes")
 
 
 class Journaling:
-    """One writer's. It watches and writes only while it is in charge: elsewhere another process of the agent does."""
+    """One agent's journal writer. It runs only while this process holds the agent's Lease."""
 
     def __init__(
         self,
@@ -52,7 +52,7 @@ class Journaling:
     ) -> None:
         self._cluster = cluster
         self._clock = clock
-        self._in_charge = in_charge
+        self._is_leader = in_charge
         self._telemetry = telemetry
         self._writer = writer
         self._resources = resources
@@ -61,60 +61,60 @@ class Journaling:
         self._dropped = 0
 
     async def run(self, stop: asyncio.Event) -> None:
-        """Until ``stop`` is set."""
+        """Record changes until ``stop`` is set, retrying after API errors."""
         while not stop.is_set():
-            pause = _LOOK_SECONDS
-            if self._in_charge():
+            pause = _POLL_SECONDS
+            if self._is_leader():
                 try:
-                    await self._keep(stop)
+                    await self._record_changes(stop)
                 except ClusterError as error:
-                    pause = _REFUSED_SECONDS if isinstance(error, Forbidden) else _AGAIN_SECONDS
-                    _log.warning("No journal of changes is kept", error=str(error), again_in_seconds=pause)
+                    pause = _REFUSED_SECONDS if isinstance(error, Forbidden) else _RETRY_SECONDS
+                    _log.warning("Cannot update the change journal; retrying", error=str(error), again_in_seconds=pause)
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(stop.wait(), pause)
 
-    async def _keep(self, stop: asyncio.Event) -> None:
+    async def _record_changes(self, stop: asyncio.Event) -> None:
         await self._store.load()
         self._journal.resume(self._store.known, self._store.until)
         await self._store.alive(self._clock.now())
-        self._tell(0)
-        known: list[Kind | str] = [*WATCHED, *self._resources]
-        following = {asyncio.create_task(self._follow(kind)): kind for kind in known}
+        self._update_metrics(0)
+        kinds: list[Kind | str] = [*WATCHED, *self._resources]
+        watches = {asyncio.create_task(self._watch_with_retry(kind)): kind for kind in kinds}
         try:
-            waits_since: datetime | None = None
-            free = self._clock.now() - SAVED * SELDOM
-            while self._in_charge() and not stop.is_set():
-                await asyncio.wait(following, timeout=_LOOK_SECONDS, return_when=asyncio.FIRST_COMPLETED)
-                for task in [task for task in following if task.done()]:
-                    # An object that nobody foresaw: its kind is looked at again later, and the others go on.
-                    kind = following.pop(task)
-                    _log.error("Changes of this kind are not followed", kind=str(kind), error=repr(task.exception()))
-                    following[asyncio.create_task(self._follow(kind, _REFUSED_SECONDS))] = kind
+            pending_since: datetime | None = None
+            next_write_at = self._clock.now() - SAVED * SELDOM
+            while self._is_leader() and not stop.is_set():
+                await asyncio.wait(watches, timeout=_POLL_SECONDS, return_when=asyncio.FIRST_COMPLETED)
+                for task in [task for task in watches if task.done()]:
+                    # An unexpected error affects only this kind. Restart its watch later.
+                    kind = watches.pop(task)
+                    _log.error("Change watch crashed; restarting later", kind=str(kind), error=repr(task.exception()))
+                    watches[asyncio.create_task(self._watch_with_retry(kind, _REFUSED_SECONDS))] = kind
                 now = self._clock.now()
-                waits_since = (waits_since or now) if self._journal.waiting else None
-                if waits_since is not None and now >= max(waits_since + SOON, free):
+                pending_since = (pending_since or now) if self._journal.waiting else None
+                if pending_since is not None and now >= max(pending_since + SOON, next_write_at):
                     await self._write(now)
-                    waits_since, free = None, max(free, now - SAVED * SELDOM) + SELDOM
-                elif waits_since is None and (self._store.until is None or now - self._store.until >= ALIVE):
+                    pending_since, next_write_at = None, max(next_write_at, now - SAVED * SELDOM) + SELDOM
+                elif pending_since is None and (self._store.until is None or now - self._store.until >= ALIVE):
                     await self._store.alive(now)
             if stop.is_set():
                 await self._write(self._clock.now())
         finally:
-            for task in following:
+            for task in watches:
                 task.cancel()
-            await asyncio.gather(*following, return_exceptions=True)
+            await asyncio.gather(*watches, return_exceptions=True)
 
     async def _write(self, now: datetime) -> None:
-        taken = self._journal.take(now)
+        batch = self._journal.take(now)
         try:
-            await self._store.append(taken, now)
+            await self._store.append(batch, now)
         except ClusterError:
-            self._journal.give_back(taken)
+            self._journal.give_back(batch)
             raise
-        self._tell(len(taken))
+        self._update_metrics(len(batch))
 
-    def _tell(self, stored: int) -> None:
-        """Also at a start: series that only the first change brings leave panels empty until then."""
+    def _update_metrics(self, stored: int) -> None:
+        """Update the journal metrics. Also called at startup, so that dashboards have data before the first change."""
         dropped, self._dropped = self._journal.dropped - self._dropped, self._journal.dropped
         self._telemetry.remembers(
             self._writer.value,
@@ -124,27 +124,27 @@ class Journaling:
             size=self._store.stored_bytes,
         )
 
-    async def _follow(self, what: Kind | str, pause: float = 0.0) -> None:
+    async def _watch_with_retry(self, resource: Kind | str, pause: float = 0.0) -> None:
         await asyncio.sleep(pause)
-        told = False
+        warned = False
         while True:
             try:
-                kind = what if isinstance(what, Kind) else await self._cluster.kind_of(what)
-                await self._listen(kind)
+                kind = resource if isinstance(resource, Kind) else await self._cluster.kind_of(resource)
+                await self._watch_kind(kind)
             except (NotFound, Forbidden) as error:
-                if not told and not (isinstance(error, NotFound) and isinstance(what, Kind)):
-                    _log.warning("Changes of this kind are not remembered", kind=str(what), reason=str(error))
-                told = True
+                if not warned and not (isinstance(error, NotFound) and isinstance(resource, Kind)):
+                    _log.warning("Changes of this kind are not recorded", kind=str(resource), reason=str(error))
+                warned = True
                 await asyncio.sleep(_REFUSED_SECONDS)
             except ClusterError as error:
-                _log.warning("Changes of this kind cannot be followed; trying again", kind=str(what), error=str(error))
-                await asyncio.sleep(_AGAIN_SECONDS)
+                _log.warning("Change watch failed; retrying", kind=str(resource), error=str(error))
+                await asyncio.sleep(_RETRY_SECONDS)
 
-    async def _listen(self, kind: Kind) -> None:
+    async def _watch_kind(self, kind: Kind) -> None:
         listed: set[Key] = set()
-        async for what, objects in self._cluster.follow(kind, labels=f"!{LABEL}", metadata_only=kind == SECRET):
+        async for event_type, objects in self._cluster.follow(kind, labels=f"!{LABEL}", metadata_only=kind == SECRET):
             now = self._clock.now()
-            match what:
+            match event_type:
                 case Happened.LISTED:
                     listed.update(key_of_object(kind, obj) for obj in objects)
                     for obj in objects:

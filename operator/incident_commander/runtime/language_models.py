@@ -1,4 +1,4 @@
-"""What ``LANGUAGE_MODELS_FILE`` says: the models, which of them does what, and what they may cost."""
+"""Parsing of ``LANGUAGE_MODELS_FILE``: models, task routing and spending limits."""
 
 from __future__ import annotations
 
@@ -25,19 +25,19 @@ _RESERVE, _NAMESPACES, _GUARDRAIL = "reserve", "namespaces", "guardrail"
 
 @dataclass(frozen=True, slots=True)
 class Configuration:
-    """All that the file says, with defaults for the rest."""
+    """The language model configuration, with defaults applied."""
 
     models: Mapping[str, LanguageModel]
     routes: Mapping[str, Sequence[str]]
-    """Names of the models of a task, the first choice first. A task with none is not asked."""
+    """Model names per task, in order of preference. An empty list disables the task."""
     limits: Limits
     guardrail: Guardrail | None = None
     language: str = ""
-    """Of the team, as a language tag."""
+    """The output language, as a language tag."""
 
 
 def configured(settings: Settings) -> Configuration:
-    """Raises ``ConfigurationError``."""
+    """Load the configuration file, if one is set. May raise ``ConfigurationError``."""
     file = settings.language_models_file
     if file is None:
         return Configuration({}, {}, DEFAULT)
@@ -50,7 +50,7 @@ def configured(settings: Settings) -> Configuration:
 
 
 def parsed(text: str) -> Configuration:
-    """The file's content: ``models``, ``tasks``, ``limits``, ``guardrail``, ``language``.
+    """Parse YAML with the keys ``models``, ``tasks``, ``limits``, ``guardrail``, ``language``.
 
     Raises ``ConfigurationError``.
     """
@@ -58,128 +58,138 @@ def parsed(text: str) -> Configuration:
 
 
 def understood(told: object) -> Configuration:
-    """The same of what was read already."""
-    found = _map(told, "it", ("models", "tasks", "limits", _GUARDRAIL, "language"))
-    given = products(found)
+    """Build the configuration from a parsed YAML document. May raise ``ConfigurationError``."""
+    document = _parse_map(told, "it", ("models", "tasks", "limits", _GUARDRAIL, "language"))
+    model_entries = products(document)
     models = {}
-    for name, one in given.items():
+    for name, entry in model_entries.items():
         try:
-            models[name] = one.make()
+            models[name] = entry.make()
         except ConfigurationError as error:
             raise ConfigurationError(f"model {name}: {error}") from error
     if not models:
-        raise ConfigurationError(f"models has none, for example `small: {_EXAMPLE}`")
-    entered = found.get("models")
-    routes = _routes(found.get("tasks"), [*entered] if isinstance(entered, Mapping) else [], models)
-    limits, guardrail = _limits(found.get("limits")), _guardrail(found.get(_GUARDRAIL))
-    return Configuration(models, routes, limits, guardrail, _language(found.get("language")))
+        raise ConfigurationError(f"models is empty; add one, for example `small: {_EXAMPLE}`")
+    declared = document.get("models")
+    routes = _parse_routes(document.get("tasks"), [*declared] if isinstance(declared, Mapping) else [], models)
+    limits, guardrail = _parse_limits(document.get("limits")), _parse_guardrail(document.get(_GUARDRAIL))
+    return Configuration(models, routes, limits, guardrail, _parse_language(document.get("language")))
 
 
 def products(found: Mapping[str, object]) -> dict[str, Configured[LanguageModel]]:
-    """The models in the file by name; a region of Bedrock alone stands for several. Raises ``ConfigurationError``."""
+    """Return the configured models by name, expanding a Bedrock entry without ``model`` to a model family.
+
+    May raise ``ConfigurationError``.
+    """
     models: dict[str, Configured[LanguageModel]] = {}
-    for name, one in entries(found.get("models") or {}, DRIVERS, "a model", _EXAMPLE).items():
-        if one.driver is not bedrock.DRIVER or "model" in one.options:
-            models[name] = one
+    for name, entry in entries(found.get("models") or {}, DRIVERS, "a model", _EXAMPLE).items():
+        if entry.driver is not bedrock.DRIVER or "model" in entry.options:
+            models[name] = entry
             continue
-        if "region" not in one.options:
+        if "region" not in entry.options:
             raise ConfigurationError(f"model {name}: region is missing")
-        for part, options in bedrock_catalogue.family(one.options).items():
-            models[f"{name}-{part}"] = Configured(one.driver, options)
+        for part, options in bedrock_catalogue.family(entry.options).items():
+            models[f"{name}-{part}"] = Configured(entry.driver, options)
     return models
 
 
-def _routes(found: object, entered: Sequence[str], models: Mapping[str, LanguageModel]) -> dict[str, Sequence[str]]:
-    """Who is asked what. ``entered``: the names in the file, of which each may stand for several models."""
-    known = {*entered, *models}
-    able: dict[str, Sequence[str]] = {task: [name for name in entered if _able(task, name, models)] for task in TASKS}
-    # Where all are of their own, what is easy goes to the cheapest; nobody is asked to compare who does not.
-    asked = {**able} if known - {*models} else {COMPARE.name: able[COMPARE.name]}
-    for task, names in _map(found, "tasks", TASKS).items():
+def _parse_routes(
+    tasks: object, declared: Sequence[str], models: Mapping[str, LanguageModel]
+) -> dict[str, Sequence[str]]:
+    """Return the models for each task. Each name in ``declared`` is a model or a model family."""
+    known = {*declared, *models}
+    capable: dict[str, Sequence[str]] = {
+        task: [name for name in declared if _supports_task(task, name, models)] for task in TASKS
+    }
+    # Without families, only the comparison task needs a route; other tasks default to choosing by price.
+    routes = {**capable} if known - {*models} else {COMPARE.name: capable[COMPARE.name]}
+    for task, names in _parse_map(tasks, "tasks", TASKS).items():
         if not isinstance(names, list) or any(name not in known for name in names):
             raise ConfigurationError(
-                f"tasks.{task} must be a list of models, the first choice first: {', '.join(entered)}"
+                f"tasks.{task} must be a list of models, the first choice first: {', '.join(declared)}"
             )
-        if strange := [name for name in names if not _able(task, name, models)]:
-            what = "compares texts, and writes none" if task != COMPARE.name else "compares no texts"
-            raise ConfigurationError(f"tasks.{task}: {strange[0]} {what}")
-        asked[task] = names
-    return {task: [one for name in names for one in _meant(task, name, models)] for task, names in asked.items()}
+        if unsuitable := [name for name in names if not _supports_task(task, name, models)]:
+            problem = "is an embedding model" if task != COMPARE.name else "is not an embedding model"
+            raise ConfigurationError(f"tasks.{task}: {unsuitable[0]} {problem}")
+        routes[task] = names
+    return {
+        task: [model for name in names for model in _expand_family(task, name, models)]
+        for task, names in routes.items()
+    }
 
 
-def _able(task: str, name: str, models: Mapping[str, LanguageModel]) -> bool:
-    """A name that stands for several models is one of those that write."""
+def _supports_task(task: str, name: str, models: Mapping[str, LanguageModel]) -> bool:
+    """Return True if the model suits the task. A family is treated as generative, not embedding."""
     return (name in models and models[name].embeds) == (task == COMPARE.name)
 
 
-def _meant(task: str, name: str, models: Collection[str]) -> Sequence[str]:
+def _expand_family(task: str, name: str, models: Collection[str]) -> Sequence[str]:
     if name in models:
         return [name]
-    return [one for part in bedrock_catalogue.order(task) if (one := f"{name}-{part}") in models]
+    return [model for part in bedrock_catalogue.order(task) if (model := f"{name}-{part}") in models]
 
 
-def _guardrail(found: object) -> Guardrail | None:
-    if not found:
+def _parse_guardrail(value: object) -> Guardrail | None:
+    if not value:
         return None
     example = "{type: bedrock, region: ...}"
     try:
-        return entries({_GUARDRAIL: found}, GUARDRAILS, "a guardrail", example)[_GUARDRAIL].make()
+        return entries({_GUARDRAIL: value}, GUARDRAILS, "a guardrail", example)[_GUARDRAIL].make()
     except ConfigurationError as error:
         raise ConfigurationError(f"{_GUARDRAIL}: {error}") from error
 
 
-def _language(found: object) -> str:
-    tag = str(found or "")
+def _parse_language(value: object) -> str:
+    tag = str(value or "")
     if tag and _LANGUAGE.fullmatch(tag) is None:
         raise ConfigurationError(f"language is {tag!r}; it must be a language tag, for example de or pt-BR")
     return tag
 
 
-def _limits(found: object) -> Limits:
-    given = _map(found, "limits", (*Period, _RESERVE, _NAMESPACES))
-    caps = {**DEFAULT.caps, **_caps(given, "limits", DEFAULT.caps)}
-    reserve = _whole(given.get(_RESERVE), f"limits.{_RESERVE}", DEFAULT.reserve)
+def _parse_limits(value: object) -> Limits:
+    given = _parse_map(value, "limits", (*Period, _RESERVE, _NAMESPACES))
+    caps = {**DEFAULT.caps, **_parse_caps(given, "limits", DEFAULT.caps)}
+    reserve = _parse_integer(given.get(_RESERVE), f"limits.{_RESERVE}", DEFAULT.reserve)
     if reserve > 100:
-        raise ConfigurationError(f"limits.{_RESERVE} is {reserve}; it must be percent, from 0 to 100")
-    each = given.get(_NAMESPACES) or {}
-    if not isinstance(each, Mapping):
-        raise ConfigurationError(f"limits.{_NAMESPACES} must be a map of namespaces, and * for each other one")
+        raise ConfigurationError(f"limits.{_RESERVE} is {reserve}; it must be a percentage from 0 to 100")
+    by_namespace = given.get(_NAMESPACES) or {}
+    if not isinstance(by_namespace, Mapping):
+        raise ConfigurationError(f"limits.{_NAMESPACES} must be a map of namespaces, with * as the default")
     namespaces = {}
-    for name, own in each.items():
-        place = f"limits.{_NAMESPACES}.{name}"
-        namespaces[str(name)] = _caps(_map(own, place, tuple(Period)), place, caps)
+    for name, entry in by_namespace.items():
+        path = f"limits.{_NAMESPACES}.{name}"
+        namespaces[str(name)] = _parse_caps(_parse_map(entry, path, tuple(Period)), path, caps)
     return Limits(caps, reserve, namespaces)
 
 
-def _caps(given: Mapping[str, object], place: str, otherwise: Mapping[Period, Amount]) -> dict[Period, Amount]:
-    """Those that are given; what one of them leaves out is as in ``otherwise``."""
+def _parse_caps(given: Mapping[str, object], path: str, defaults: Mapping[Period, Amount]) -> dict[Period, Amount]:
+    """Parse the caps for the given periods, filling missing values from ``defaults``."""
     caps = {}
     for period in Period:
         if not given.get(period):
             continue
-        here = f"{place}.{period}"
-        cap, usual = _map(given[period], here, ("dollars", "tokens")), otherwise[period]
-        money = dollars({"dollars": str(cap["dollars"])}, "dollars") if "dollars" in cap else usual.dollars
-        caps[period] = Amount(money, _whole(cap.get("tokens"), f"{here}.tokens", usual.tokens))
+        period_path = f"{path}.{period}"
+        cap, default = _parse_map(given[period], period_path, ("dollars", "tokens")), defaults[period]
+        money = dollars({"dollars": str(cap["dollars"])}, "dollars") if "dollars" in cap else default.dollars
+        caps[period] = Amount(money, _parse_integer(cap.get("tokens"), f"{period_path}.tokens", default.tokens))
     return caps
 
 
-def _map(found: object, place: str, known: Sequence[str]) -> Mapping[str, object]:
-    """Nothing at all is an empty map. Raises ``ConfigurationError`` for what is no map, or has other keys."""
-    if found in (None, ""):
+def _parse_map(value: object, path: str, allowed: Sequence[str]) -> Mapping[str, object]:
+    """Return the value as a map, empty if unset. Raises ``ConfigurationError`` for other types or unknown keys."""
+    if value in (None, ""):
         return {}
-    if not isinstance(found, Mapping) or not found.keys() <= set(known):
-        raise ConfigurationError(f"{place} must be a map that has {', '.join(known)}, and nothing else")
-    return found
+    if not isinstance(value, Mapping) or not value.keys() <= set(allowed):
+        raise ConfigurationError(f"{path} must be a map that has {', '.join(allowed)}, and nothing else")
+    return value
 
 
-def _whole(found: object, place: str, otherwise: int) -> int:
-    if found in (None, ""):
-        return otherwise
+def _parse_integer(value: object, path: str, default: int) -> int:
+    if value in (None, ""):
+        return default
     try:
-        number = Decimal(str(found))  # Helm writes large numbers as 2e+07
+        number = Decimal(str(value))  # Helm writes large numbers as 2e+07
         if number.is_finite() and 0 <= number < 10**12 and number == int(number):
             return int(number)
     except InvalidOperation:
         pass
-    raise ConfigurationError(f"{place} is {found!r}; it must be a whole number")
+    raise ConfigurationError(f"{path} is {value!r}; it must be a whole number")

@@ -1,11 +1,11 @@
-"""A Lease (coordination.k8s.io): one holder at a time, and a heartbeat that others can see.
+"""Leader election with a Lease (coordination.k8s.io).
 
-Coordinator and executor hold one so that there is one of each; an agent holds one so that nobody else speaks with
-its name, and its renewals are its heartbeat. The client library has a leader election of its own; it loads the
-typed models (half a process) and ends the process when the Lease is lost, which stateless reconcilers need not.
+The coordinator, the executor and each agent hold one. An agent's renewals are also its heartbeat. The client library's
+leader election is not used: it loads the typed models, which take half a process's memory, and exits when the Lease is
+lost, which stateless reconcilers need not do.
 
-Times are compared by this process' clock only, as in client-go: another holder counts as alive until its record has
-not changed for its duration, whatever its clock says.
+As in client-go, only the local clock is used. Another holder is alive until its record has been unchanged for the Lease
+duration.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ _log = structlog.get_logger("incident_commander.operators.lease")
 
 @dataclass(frozen=True, slots=True)
 class LeaseTimes:
-    """``duration``: how long a silent holder keeps it. ``renew``: how often it is renewed. Seconds.
+    """The Lease duration and renewal interval, in seconds.
 
-    An agent that takes the place of one that was killed must speak well within the coordinator's 60 s. (A container
-    that is restarted in its pod has the name of the holder, and waits for nobody.)
+    A replacement agent must take over well within the coordinator's 60 s timeout. A container restarted in the same pod
+    keeps its holder identity and does not wait.
     """
 
     duration: int = 15
@@ -40,14 +40,14 @@ class LeaseTimes:
 
     @property
     def margin(self) -> timedelta:
-        """How long after its last renewal the holder itself still relies on it: less than others wait."""
+        """How long the holder trusts its last renewal. This is shorter than the time that other candidates wait."""
         return timedelta(seconds=self.duration * 2 / 3)
 
 
 class LeaseHold:
-    """Tries to hold one Lease. ``held`` is safe to ask before every write: it runs out by itself.
+    """A candidate for one Lease. ``held`` expires locally, so it can be checked before every write.
 
-    ``annotations``: what the holder tells of itself, written along with its renewals.
+    ``annotations`` are written to the Lease with each renewal.
     """
 
     def __init__(
@@ -68,24 +68,24 @@ class LeaseHold:
         self._name = name
         self._holder = holder
         self._times = times
-        self._changed = changed
+        self._on_change = changed
         self._metadata: Object = {"annotations": dict(annotations)} if annotations else {}
-        self._until: datetime | None = None
+        self._held_until: datetime | None = None
         self._terms = 0
-        self._other: tuple[tuple[object, object], datetime] | None = None
-        self._told = False
+        self._observed_holder: tuple[tuple[object, object], datetime] | None = None
+        self._reported_held = False
 
     def held(self) -> bool:
-        """Whether this process holds the Lease now."""
-        return self._until is not None and self._clock.now() < self._until
+        """Return True if this process currently holds the Lease."""
+        return self._held_until is not None and self._clock.now() < self._held_until
 
     def term(self) -> int:
-        """Which time it is that this process holds it, and 0 while it does not: what was known in another is old."""
+        """Return the leadership term, or 0 if the Lease is not held. State cached in an earlier term is stale."""
         return self._terms if self.held() else 0
 
     @property
     def name(self) -> str:
-        """Of the Lease."""
+        """The name of the Lease."""
         return self._name
 
     async def run(self) -> None:
@@ -95,14 +95,14 @@ class LeaseHold:
             try:
                 await self.step()
             except ClusterError as error:
-                # A lost renewal is tried again soon: there is time for some before the Lease runs out.
+                # Retry quickly, so that several attempts fit before the Lease expires.
                 pause = max(1.0, pause / 5)
                 _log.warning("Lease was not renewed", lease=self._name, held=self.held(), error=str(error))
-            self._tell()
+            self._report_change()
             await asyncio.sleep(pause)
 
     async def step(self) -> None:
-        """One try to acquire or renew. Raises ``ClusterError`` when the API server gave no usable answer."""
+        """Try once to acquire or renew the Lease. May raise ``ClusterError``."""
         now = self._clock.now()
         try:
             lease = await self._cluster.get(LEASE, self._namespace, self._name)
@@ -111,29 +111,29 @@ class LeaseHold:
             return
         spec = lease.get("spec") or {}
         holder = spec.get("holderIdentity") or ""
-        if holder not in ("", self._holder) and not self._abandoned(spec, now):
-            self._until = None
+        if holder not in ("", self._holder) and not self._has_expired(spec, now):
+            self._held_until = None
             return
-        renewed = self._renewal(now)
+        renewed = self._build_renewal(now)
         if holder != self._holder:
-            renewed["acquireTime"] = _micro(now)
+            renewed["acquireTime"] = _format_micro_time(now)
             renewed["leaseTransitions"] = int(spec.get("leaseTransitions") or 0) + 1
-        # The resourceVersion lets only one of two that found it abandoned have it.
+        # The resourceVersion ensures that only one candidate acquires an expired Lease.
         metadata = self._metadata | {"resourceVersion": lease["metadata"]["resourceVersion"]}
         body = {"metadata": metadata, "spec": renewed}
         try:
             await self._cluster.patch(LEASE, self._namespace, self._name, body, patch_type=PatchType.MERGE)
         except Conflict:
-            self._until = None
+            self._held_until = None
             return
-        self._hold(now)
+        self._mark_held(now)
 
     async def release(self) -> None:
-        """Give it back, so that the next one need not wait. Does nothing when it is not held."""
+        """Release the Lease, if held, so that the next candidate need not wait."""
         if not self.held():
             return
-        self._until = None
-        self._tell()
+        self._held_until = None
+        self._report_change()
         try:
             lease = await self._cluster.get(LEASE, self._namespace, self._name)
             if (lease.get("spec") or {}).get("holderIdentity") != self._holder:
@@ -144,51 +144,53 @@ class LeaseHold:
             }
             await self._cluster.patch(LEASE, self._namespace, self._name, body, patch_type=PatchType.MERGE)
         except ClusterError as error:
-            _log.warning("Lease was not released; it runs out by itself", lease=self._name, error=str(error))
+            _log.warning("Lease was not released; it will expire", lease=self._name, error=str(error))
 
     async def _create(self, now: datetime) -> None:
-        spec = self._renewal(now) | {"acquireTime": _micro(now), "leaseTransitions": 0}
+        spec = self._build_renewal(now) | {"acquireTime": _format_micro_time(now), "leaseTransitions": 0}
         metadata = self._metadata | {"name": self._name, "namespace": self._namespace}
         try:
             await self._cluster.create(LEASE, self._namespace, LEASE.body(metadata=metadata, spec=spec))
         except AlreadyExists:
             return
-        self._hold(now)
+        self._mark_held(now)
 
-    def _renewal(self, now: datetime) -> Object:
+    def _build_renewal(self, now: datetime) -> Object:
         seconds = self._times.duration
-        return {"holderIdentity": self._holder, "leaseDurationSeconds": seconds, "renewTime": _micro(now)}
+        return {"holderIdentity": self._holder, "leaseDurationSeconds": seconds, "renewTime": _format_micro_time(now)}
 
-    def _hold(self, since: datetime) -> None:
+    def _mark_held(self, since: datetime) -> None:
         if not self.held():
             self._terms += 1
-        self._until = since + self._times.margin
+        self._held_until = since + self._times.margin
 
-    def _abandoned(self, spec: Object, now: datetime) -> bool:
+    def _has_expired(self, spec: Object, now: datetime) -> bool:
         record = (spec.get("holderIdentity"), spec.get("renewTime"))
-        if self._other is None or self._other[0] != record:
-            if self._other is None or self._other[0][0] != record[0]:
-                _log.info("Lease is held by another; waiting", lease=self._name, holder=record[0])
-            self._other = (record, now)
+        if self._observed_holder is None or self._observed_holder[0] != record:
+            if self._observed_holder is None or self._observed_holder[0][0] != record[0]:
+                _log.info("Lease is held by another process; waiting", lease=self._name, holder=record[0])
+            self._observed_holder = (record, now)
             return False
-        return now - self._other[1] > timedelta(seconds=int(spec.get("leaseDurationSeconds") or self._times.duration))
+        return now - self._observed_holder[1] > timedelta(
+            seconds=int(spec.get("leaseDurationSeconds") or self._times.duration)
+        )
 
-    def _tell(self) -> None:
+    def _report_change(self) -> None:
         held = self.held()
-        if held is not self._told:
-            self._told = held
+        if held is not self._reported_held:
+            self._reported_held = held
             _log.info("Lease is held" if held else "Lease is not held", lease=self._name, holder=self._holder)
-            if self._changed is not None:
-                self._changed(held)
+            if self._on_change is not None:
+                self._on_change(held)
 
 
 def kept(lease: Object, at: datetime, grace: timedelta = timedelta()) -> bool:
-    """Whether somebody holds it, and has renewed it in time."""
+    """Return True if the Lease has a holder and has not expired."""
     renewed, seconds = fields.moment(lease, "spec", "renewTime"), fields.integer(lease, "spec", "leaseDurationSeconds")
     held = bool(fields.text(lease, "spec", "holderIdentity"))
     return held and renewed is not None and at - renewed <= timedelta(seconds=seconds or 0) + grace
 
 
-def _micro(at: datetime) -> str:
-    """``MicroTime``: the API server refuses fewer digits than six in a Lease."""
+def _format_micro_time(at: datetime) -> str:
+    """Format a ``MicroTime``. The API server requires six fractional digits in a Lease."""
     return format_time(at).replace("Z", "000Z")

@@ -1,4 +1,4 @@
-"""Logs as JSON lines on standard error, those of libraries too. The work queue binds component and incident."""
+"""JSON logging to standard error, including library logs. The work queue binds the component and Incident."""
 
 from __future__ import annotations
 
@@ -11,18 +11,18 @@ from structlog.typing import Processor
 from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.log_level import LogLevel
 
-_CHATTY = ("kopf", "aiohttp", "uvicorn", "kubernetes", "asyncio")
-"""Their everyday is of no interest to who runs the operator; warnings are."""
+_NOISY_LOGGERS = ("kopf", "aiohttp", "uvicorn", "kubernetes", "asyncio")
+"""Libraries that log only warnings and errors unless the level is debug."""
 
 
-class _ToldByTheWatch(logging.Filter):
-    """Drops what Kopf logs of an API server that is away or refuses: a traceback each, for what ``watching`` says."""
+class _KopfApiErrorFilter(logging.Filter):
+    """A filter for Kopf's API error tracebacks, which duplicate what ``watcher`` logs."""
 
     def filter(self, record: logging.LogRecord) -> bool:
-        """Whether to keep the record."""
+        """Return True to keep the record."""
         error = record.exc_info[1] if record.exc_info else None
-        outside = isinstance(error, OSError) or type(error).__module__.startswith(("kopf.", "aiohttp."))
-        return not (record.name.startswith("kopf") and error is not None and outside)
+        is_api_error = isinstance(error, OSError) or type(error).__module__.startswith(("kopf.", "aiohttp."))
+        return not (record.name.startswith("kopf") and error is not None and is_api_error)
 
 
 def configure(level: LogLevel) -> None:
@@ -53,9 +53,9 @@ def configure(level: LogLevel) -> None:
     handler = logging.StreamHandler(sys.stderr)
     handler.setFormatter(formatter)
     if level is not LogLevel.DEBUG:
-        handler.addFilter(_ToldByTheWatch())
+        handler.addFilter(_KopfApiErrorFilter())
     root = logging.getLogger()
     root.handlers[:] = [handler]
     root.setLevel(number)
-    for name in _CHATTY:
+    for name in _NOISY_LOGGERS:
         logging.getLogger(name).setLevel(number if level is LogLevel.DEBUG else max(number, logging.WARNING))

@@ -1,4 +1,4 @@
-"""A look now and then, for metrics: who of the agents lives and may vote, and whether a person closed the breaker."""
+"""Polling of agent and circuit breaker state for metrics."""
 
 from __future__ import annotations
 
@@ -34,16 +34,16 @@ _breaker_log = structlog.get_logger("incident_commander.operators.breaker")
 async def watch_agents(
     cluster: Cluster, clock: Clock, gauges: AgentGauges, namespace: str, stop: asyncio.Event
 ) -> None:
-    """Until ``stop`` is set."""
+    """Update the agent gauges periodically until ``stop`` is set."""
 
     async def read() -> Council:
         return council_of(await read_agents(cluster), await cluster.list(LEASE, namespace), clock.now())
 
-    await _show(read, gauges.show, partial(_agents_log.warning, "Agents cannot be looked at"), stop)
+    await _poll(read, gauges.show, partial(_agents_log.warning, "Cannot read Agents"), stop)
 
 
 async def watch_breaker(cluster: Cluster, gauge: BreakerGauge, namespace: str, stop: asyncio.Event) -> None:
-    """Until ``stop`` is set."""
+    """Update the circuit breaker gauge periodically until ``stop`` is set."""
 
     async def read() -> Breaker:
         return (await read_breaker(cluster, namespace))[0]
@@ -51,10 +51,10 @@ async def watch_breaker(cluster: Cluster, gauge: BreakerGauge, namespace: str, s
     def show(breaker: Breaker | None) -> None:
         gauge.show(breaker.tripped if breaker else None, len(list_tripped_namespaces(breaker or Breaker())))
 
-    await _show(read, show, partial(_breaker_log.warning, "The circuit breaker cannot be looked at"), stop)
+    await _poll(read, show, partial(_breaker_log.warning, "Cannot read the circuit breaker"), stop)
 
 
-async def _show(
+async def _poll(
     read: Callable[[], Awaitable[_Seen]],
     show: Callable[[_Seen | None], None],
     warn: Callable[..., None],
@@ -71,26 +71,26 @@ async def _show(
 
 
 def council_of(agents: Sequence[Agent], leases: Sequence[Object], now: datetime) -> Council:
-    """What they could decide now. An agent is able when it may vote and its Lease ``agent-<name>`` has not run out."""
-    known = {fields.name(lease): lease for lease in leases}
+    """Summarise agent and quorum state. An agent is available if it may vote and its Lease has not expired."""
+    leases_by_name = {fields.name(lease): lease for lease in leases}
     members = members_of(agents, now)
     voters = {member.agent for member in members if not member.quarantined}
-    able = {name for name in voters if kept(known.get(f"agent-{name}", {}), now)}
+    available = {name for name in voters if kept(leases_by_name.get(f"agent-{name}", {}), now)}
     try:
         needed = quorum(len(members))
     except TooFewAgents:
         needed = 0
     states = []
     for agent in sorted(agents, key=lambda a: a.metadata.name):
-        ends = [key.not_after for key in agent.spec.public_keys if key_counts(key, now)]
+        expiries = [key.not_after for key in agent.spec.public_keys if key_counts(key, now)]
         states.append(
             AgentState(
                 name=agent.metadata.name,
                 role=agent.spec.role.value,
                 suspicion=agent.status.suspicion,
                 quarantined=agent.status.quarantine is not None,
-                heartbeat=fields.moment(known.get(f"agent-{agent.metadata.name}"), "spec", "renewTime"),
-                key_expiry=max(ends, default=None),
+                heartbeat=fields.moment(leases_by_name.get(f"agent-{agent.metadata.name}"), "spec", "renewTime"),
+                key_expiry=max(expiries, default=None),
             )
         )
-    return Council(states, len(members), len(able), needed)
+    return Council(states, len(members), len(available), needed)

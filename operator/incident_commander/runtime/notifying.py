@@ -1,4 +1,4 @@
-"""The notifier in the coordinator's process: a queue for each destination, so that a slow one holds up no other."""
+"""Notification wiring for the coordinator. Each destination has a queue, so a slow one cannot block others."""
 
 from __future__ import annotations
 
@@ -28,41 +28,41 @@ from incident_commander.settings import PREFIX, Settings
 
 
 def destinations(settings: Settings) -> dict[str, Destination]:
-    """All that messages go to. Raises ``ConfigurationError`` that names the one that cannot be used."""
-    made = {}
-    for name, found in configured(settings).items():
+    """Build all destinations by name. Raises ``ConfigurationError`` naming the first invalid one."""
+    adapters = {}
+    for name, entry in configured(settings).items():
         try:
-            made[name] = found.make()
+            adapters[name] = entry.make()
         except ConfigurationError as error:
             raise error if name == WEBHOOK else ConfigurationError(f"destination {name}: {error}") from error
-    return made
+    return adapters
 
 
 class Notifying:
-    """All destinations, and the policies that say what goes there."""
+    """The notification destinations and the policies that route to them."""
 
     def __init__(self, process: Process, cluster: Cluster) -> None:
         settings = process.settings
-        found, problems = build_senders(settings)
+        senders, problems = build_senders(settings)
         errors, links = list(problems.values()), dict(settings.notify_links)
         for name, address in settings.notify_links.items():
-            if wrong := wrong_places(address):
-                known = ", ".join(f"{{{place}}}" for place in PLACES)
-                errors.append(f"{PREFIX}NOTIFY_LINKS: {name} has {{{wrong[0]}}}; there are {known}")
+            if unknown := wrong_places(address):
+                known = ", ".join(f"{{{placeholder}}}" for placeholder in PLACES)
+                errors.append(f"{PREFIX}NOTIFY_LINKS: {name} has {{{unknown[0]}}}; valid placeholders: {known}")
                 del links[name]
         config_map = (settings.namespace, CONFIG_MAP)
         self._warnings = [
             Unusable(cluster, process.clock, config_map, Reason.NOT_DELIVERED, f"At startup: {error}")
             for error in errors
         ]
-        of_old = {WEBHOOK} if settings.notify_url or settings.notify_url_file else set()
+        legacy = {WEBHOOK} if settings.notify_url or settings.notify_url_file else set()
         self._process = process
         alert_states = None
         if settings.alertmanager_url:
             parse_address(settings.alertmanager_url, f"{PREFIX}ALERTMANAGER_URL")
             alert_states = partial(fetch_alert_states, settings.alertmanager_url)
         self._monitor = ProblemMonitor(cluster, process.metrics, process.clock, alert_states)
-        self._policies = Policies(cluster, process.clock, otherwise(found, of_old), self._problems)
+        self._policies = Policies(cluster, process.clock, otherwise(senders, legacy), self._get_problems)
         history = MemoryForPeople(cluster, process.clock.now, settings.namespace) if settings.changes else None
         self._deliveries = {
             name: Delivery(
@@ -71,42 +71,42 @@ class Notifying:
                 cluster=cluster,
                 clock=process.clock,
                 telemetry=process.telemetry,
-                rules=self._rules,
+                rules=self._get_rules,
                 links=links,
                 history=history,
             )
-            for name, destination in found.items()
+            for name, destination in senders.items()
         }
         files = ReportFiles(cluster, process.metrics, history, process.clock, settings.namespace)
         self._reports = {
             name: Reporting(
-                name, destination, cluster=cluster, clock=process.clock, rules=self._rules, write=files.write
+                name, destination, cluster=cluster, clock=process.clock, rules=self._get_rules, write=files.write
             )
-            for name, destination in found.items()
+            for name, destination in senders.items()
             if isinstance(destination, TakesFiles)
         }
 
     @property
     def destinations(self) -> tuple[str, ...]:
-        """Their names."""
+        """The destination names."""
         return tuple(self._deliveries)
 
     def get_audience(self, incident: Incident) -> frozenset[str]:
         """Return the names of the policies that route an Incident. Until they are read, each namespace has its own."""
-        rules = self._rules()
+        rules = self._get_rules()
         if rules is None:
             return frozenset({f"namespace/{incident.metadata.namespace}"})
         return frozenset(policy.metadata.name for policy in rules.of(incident))
 
     def settled(self, incident: Incident) -> dict[str, int]:
-        """See ``schedule.settled``; nothing is while the policies are not known."""
-        rules = self._rules()
+        """Return the delivery positions that can advance without sending. Empty until the policies are loaded."""
+        rules = self._get_rules()
         return settled(rules, incident, self._deliveries, self._process.clock.now()) if rules is not None else {}
 
     def begin(self, lease: LeaseHold) -> None:
-        """Bring people what concerns them while the coordinator's Lease is held.
+        """Register the notification workers, which run while the coordinator's Lease is held.
 
-        Without a destination policies are read all the same: each says then that it tells nobody.
+        Policies are read even without destinations, so that their status reports the problem.
         """
         self._process.repeat("notification-policies", self._policies.read, lease)
         for index, warning in enumerate(self._warnings):
@@ -115,12 +115,12 @@ class Notifying:
             self._process.add("problem-monitor", self._monitor.reconcile, problem_interest, lease)
         for name, delivery in self._deliveries.items():
             component = "notifier" if name == WEBHOOK else f"notifier-{name}"
-            self._process.add(component, delivery.reconcile, interest(name, self._rules), lease)
+            self._process.add(component, delivery.reconcile, interest(name, self._get_rules), lease)
         for name, reporting in self._reports.items():
             self._process.add(f"reports-{name}", reporting.reconcile, report_interest(name), lease)
 
-    def _rules(self) -> Rules | None:
+    def _get_rules(self) -> Rules | None:
         return self._policies.rules
 
-    def _problems(self) -> dict[str, str]:
+    def _get_problems(self) -> dict[str, str]:
         return {name: delivery.problem for name, delivery in self._deliveries.items()}

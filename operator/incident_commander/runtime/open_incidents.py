@@ -15,11 +15,11 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Clock
 from incident_commander.runtime.workqueue import Key
 
-_UNDER_WAY = frozenset(Phase) - {Phase.AWAITING_APPROVAL, Phase.VERIFYING}
+_ACTIVE_PHASES = frozenset(Phase) - {Phase.AWAITING_APPROVAL, Phase.VERIFYING}
 
 
 @dataclass(frozen=True, slots=True)
-class _Open:
+class _OpenIncident:
     phase: str
     since: datetime
     storm: bool
@@ -28,22 +28,22 @@ class _Open:
 
 
 class OpenIncidents:
-    """Listens to the watch, and shows what is open whenever the metrics are scraped."""
+    """A watch listener that tracks open Incidents for metrics."""
 
     def __init__(self, gauges: IncidentGauges, clock: Clock) -> None:
         self._gauges = gauges
         self._clock = clock
-        self._open: dict[Key, _Open] = {}
-        self._before: dict[Key, _Open] = {}
-        """What was open when the last list began."""
+        self._open: dict[Key, _OpenIncident] = {}
+        self._before: dict[Key, _OpenIncident] = {}
+        """The Incidents that were open before the latest relist."""
 
     def begin(self) -> None:
-        """A list begins: what it does not show was deleted while nobody watched."""
+        """Start a relist. Incidents missing from it were deleted while the watch was down."""
         self._before |= self._open
         self._open = {}
 
     def saw(self, event_type: str | None, body: Mapping[str, Any]) -> None:
-        """An event of the watch; ``event_type`` None is an object of the initial list."""
+        """Handle a watch event. ``event_type`` is None for the initial list."""
         meta = body.get("metadata") or {}
         key = Key(str(meta.get("namespace")), str(meta.get("name")))
         phase = str((body.get("status") or {}).get("phase") or Phase.PENDING.value)
@@ -53,22 +53,22 @@ class OpenIncidents:
         known = self._open.get(key) or self._before.pop(key, None)
         since = known.since if known is not None and known.phase == phase else self._clock.now()
         grouped = fields.condition(dict(body), ConditionType.PLANNED).get("reason") == Reason.SHARED_CAUSE_GROUPED
-        self._open[key] = _Open(phase, since, bool((body.get("spec") or {}).get("storm")), grouped)
+        self._open[key] = _OpenIncident(phase, since, bool((body.get("spec") or {}).get("storm")), grouped)
 
     def look_again(self) -> None:
-        """A list that began a while ago has shown everything."""
+        """Discard the state from before the last relist, which is complete by now."""
         self._before = {}
 
     def under_way(self) -> bool:
-        """Whether one of them waits for the operator, and neither for people nor for time to pass."""
-        return any(found.phase in _UNDER_WAY and not found.grouped for found in self._open.values())
+        """Return True if any Incident is waiting for the operator rather than for approval or verification."""
+        return any(incident.phase in _ACTIVE_PHASES and not incident.grouped for incident in self._open.values())
 
     def show(self) -> None:
         """Set the gauges."""
         now = self._clock.now()
         phases: dict[str, Standing] = {}
-        for found in self._open.values():
-            known = phases.get(found.phase, Standing())
-            age = max(known.longest_seconds, 0.0 if found.grouped else (now - found.since).total_seconds())
-            phases[found.phase] = Standing(known.count + 1, age)
-        self._gauges.show(phases, sum(found.storm for found in self._open.values()))
+        for incident in self._open.values():
+            totals = phases.get(incident.phase, Standing())
+            age = max(totals.longest_seconds, 0.0 if incident.grouped else (now - incident.since).total_seconds())
+            phases[incident.phase] = Standing(totals.count + 1, age)
+        self._gauges.show(phases, sum(incident.storm for incident in self._open.values()))

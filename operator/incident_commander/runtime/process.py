@@ -1,4 +1,4 @@
-"""One process: some components over one connection pool, with their queues, Leases, health, and a graceful end."""
+"""A process that runs components on one connection pool, with queues, Leases, probes and graceful shutdown."""
 
 from __future__ import annotations
 
@@ -41,16 +41,19 @@ from incident_commander.runtime.workqueue import Key, Reconcile, WorkQueue
 from incident_commander.settings import Settings
 
 STUCK_SECONDS = 300.0
-"""A reconcile that runs longer hangs: all its calls have time-outs."""
+"""A reconcile that runs longer than this is stuck, since all its calls have timeouts."""
 GRACE_SECONDS = 15.0
-"""For what is being worked on when the process is asked to end."""
+"""The grace period for work in progress at shutdown."""
 NOT_IN_CHARGE_SECONDS = 5.0
 
 _log = structlog.get_logger("incident_commander.operators.process")
 
 
 class Process:
-    """Add components, then ``run``. ``impersonate``: each acts as its own ServiceAccount (needs the right to)."""
+    """A host for components: add them, then call ``run``.
+
+    With ``impersonate``, each acts as its own ServiceAccount, which requires the impersonate permission.
+    """
 
     def __init__(self, settings: Settings, transport: Transport, *, impersonate: bool = False) -> None:
         self.settings = settings
@@ -58,7 +61,7 @@ class Process:
         self.registry = CollectorRegistry()
         for collector in (ProcessCollector, PlatformCollector, GCCollector):
             collector(registry=self.registry)
-        # Series of when each counter began double what is scraped, and nothing here reads them.
+        # The ``_created`` series would double the scrape size and are unused.
         disable_created_metrics()  # type: ignore[no-untyped-call]
         self.telemetry = PrometheusTelemetry(self.registry)
         self.telemetry.built(importlib.metadata.version("incident-commander"))
@@ -72,8 +75,8 @@ class Process:
         self._impersonate = impersonate
         self._base = KubernetesCluster(transport, Identity())
         self._subscribers: list[Subscriber] = []
-        self._led: dict[str, list[Subscriber]] = {}
-        """By the name of their Lease."""
+        self._subscribers_by_lease: dict[str, list[Subscriber]] = {}
+        """Subscribers by Lease name."""
         self._open_incidents: OpenIncidents | None = None
         self._listeners: list[Listener] = []
         self._only_open = True
@@ -84,7 +87,7 @@ class Process:
         self.stop = asyncio.Event()
 
     def cluster(self, component: str) -> KubernetesCluster:
-        """The API server as that component sees it; its ServiceAccount has its name."""
+        """Return an API client for the component, whose ServiceAccount has the same name."""
         user = f"system:serviceaccount:{self.settings.namespace}:{component}" if self._impersonate else None
         return self._base.seen_as(
             f"incident-commander/{importlib.metadata.version('incident-commander')} ({component})",
@@ -93,7 +96,7 @@ class Process:
         )
 
     def person(self, user: str) -> KubernetesCluster:
-        """The API server as somebody else sees it, whom our own credentials may impersonate."""
+        """Return an API client that impersonates the user."""
         return self._base.seen_as(
             f"incident-commander/{importlib.metadata.version('incident-commander')} (decisions)",
             impersonate=user,
@@ -103,14 +106,14 @@ class Process:
     def lease(
         self, component: str, cluster: KubernetesCluster, annotations: Mapping[str, str] = MappingProxyType({})
     ) -> LeaseHold:
-        """The Lease of that component. Its queue is filled anew whenever it is acquired."""
+        """Create the component's Lease. Acquiring it requeues all open Incidents."""
         hold = LeaseHold(
             cluster,
             self.clock,
             namespace=self.settings.namespace,
             name=component,
             holder=f"{self.settings.identity}_{os.getpid()}",
-            changed=partial(self._lease_changed, component),
+            changed=partial(self._on_lease_change, component),
             annotations=annotations,
         )
         self._leases.append(hold)
@@ -127,72 +130,76 @@ class Process:
         looks_once: bool = False,
         only_open: bool = False,
     ) -> WorkQueue:
-        """A component that reconciles Incidents while it holds its Lease; several may share one. Answers its queue.
+        """Add a reconciler that runs while ``lease`` is held, and return its queue. Reconcilers may share a Lease.
 
-        ``workers``: how many times as many as usual. ``looks_once``: see ``one_look``; for whoever finds out before it
-        writes, or by a conflict, that what the watch showed is not the latest. ``only_open``: it has nothing to do for
-        Incidents that have ended.
+        ``workers`` multiplies the configured worker count. ``looks_once`` serves the first read from the watch event,
+        which is safe only if the reconciler detects stale data before or during a write. ``only_open`` means that it
+        ignores terminal Incidents.
         """
 
-        async def led(namespace: str, name: str) -> float | None:
-            told = subscriber.told(Key(namespace, name))
+        async def reconcile_if_leader(namespace: str, name: str) -> float | None:
+            cached = subscriber.told(Key(namespace, name))
             if not lease.held():
                 return None
             if looks_once:
-                one_look(told)
+                one_look(cached)
             return await reconcile(namespace, name)
 
-        queue = WorkQueue(component, led, workers=workers * self.settings.workers, telemetry=self.telemetry)
+        queue = WorkQueue(
+            component, reconcile_if_leader, workers=workers * self.settings.workers, telemetry=self.telemetry
+        )
         self.telemetry.works(component, queue)
         subscriber = Subscriber(queue, interest, keeps=looks_once)
         self._subscribers.append(subscriber)
         self._only_open &= only_open
-        self._led.setdefault(lease.name, []).append(subscriber)
+        self._subscribers_by_lease.setdefault(lease.name, []).append(subscriber)
         return queue
 
     def listen(self, listener: Listener) -> None:
-        """Tell it what the watch sees, too."""
+        """Register a listener for Incident watch events."""
         self._listeners.append(listener)
         self._only_open = False
 
     def count_open_incidents(self) -> None:
-        """Show what the watch sees, too."""
+        """Export gauges of open Incidents from the watch."""
         self._open_incidents = OpenIncidents(IncidentGauges(self.registry), self.clock)
         self.listen(self._open_incidents)
 
     def is_occupied(self) -> bool:
-        """Whether an Incident waits for the operator, or that is not known yet."""
+        """Return True if an Incident is waiting for the operator, or the watch is not ready."""
         return not self._watching.is_set() or (self._open_incidents is not None and self._open_incidents.under_way())
 
     def repeat(self, component: str, work: Callable[[], Awaitable[float]], lease: LeaseHold) -> None:
-        """Work that is done again after the seconds that it answers, while the Lease is held; retried like the rest."""
+        """Run ``work`` repeatedly while the Lease is held. It returns the next delay; failures use backoff."""
 
-        async def led(namespace: str, name: str) -> float:
+        async def work_if_leader(namespace: str, name: str) -> float:
             return await work() if lease.held() else NOT_IN_CHARGE_SECONDS
 
-        queue = WorkQueue(component, led, workers=1, telemetry=self.telemetry)
+        queue = WorkQueue(component, work_if_leader, workers=1, telemetry=self.telemetry)
         self.telemetry.works(component, queue)
         queue.add(Key("", component))
         self._subscribers.append(Subscriber(queue, lambda body: None))
 
     def serve(self, service: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        """Something else that runs until ``stop`` is set: the gateway's HTTP server. Begun by ``run`` only."""
+        """Register a background service that ``run`` starts. It must keep running until ``stop`` is set."""
         self._services.append(service)
 
     async def run(self) -> None:
-        """Until SIGTERM or SIGINT. Raises what a part raised, and ``PartEnded`` when one ended without being asked."""
-        self._listen_to_signals()
-        # What was imported stays. Looking through it again takes 50 ms, several times for each Incident.
+        """Run until SIGTERM or SIGINT. Task errors propagate, and an unexpected task exit raises ``PartEnded``."""
+        self._install_signal_handlers()
+        # Exclude imported modules from garbage collection. Scanning them takes 50 ms, several times per Incident.
         gc.collect()
         gc.freeze()
         show = self._open_incidents.show if self._open_incidents is not None else None
-        health = HealthServer(self.settings.health_bind, self.registry, self._alive, self._ready, before_scrape=show)
+        health = HealthServer(
+            self.settings.health_bind, self.registry, self._check_liveness, self._check_readiness, before_scrape=show
+        )
         if self._subscribers:
             await health.start()
         work = [asyncio.create_task(s.queue.run(), name=f"queue {s.queue.component}") for s in self._subscribers]
         leases = [asyncio.create_task(lease.run(), name="lease") for lease in self._leases]
         others = [asyncio.create_task(service(), name="server") for service in self._services]
-        others.append(asyncio.create_task(self._stopped(), name="signals"))
+        others.append(asyncio.create_task(self._wait_for_stop(), name="signals"))
         if self._subscribers:
             others.append(asyncio.create_task(self._watch(), name="watch"))
         _log.info("Started", components=[s.queue.component for s in self._subscribers])
@@ -201,23 +208,23 @@ class Process:
             for part in done:
                 part.result()
             if not self.stop.is_set():
-                # Ending quietly would look like having been asked to: whoever restarts us must see a failure.
+                # A clean exit would look like a requested shutdown. The supervisor must see a failure.
                 parts = ", ".join(sorted(part.get_name() for part in done))
-                raise PartEnded(f"{parts} ended by itself; the process cannot work without it")
+                raise PartEnded(f"{parts} exited unexpectedly; the process cannot work without it")
         finally:
-            await self._end(work, leases, others)
+            await self._shut_down(work, leases, others)
             await health.stop()
             _log.info("Stopped")
 
-    def _listen_to_signals(self) -> None:
-        for asked in (signal.SIGTERM, signal.SIGINT):
-            asyncio.get_running_loop().add_signal_handler(asked, self._asked_to_stop, asked.name)
+    def _install_signal_handlers(self) -> None:
+        for stop_signal in (signal.SIGTERM, signal.SIGINT):
+            asyncio.get_running_loop().add_signal_handler(stop_signal, self._on_stop_signal, stop_signal.name)
 
-    def _asked_to_stop(self, by: str) -> None:
-        _log.info("Asked to stop", signal=by)
+    def _on_stop_signal(self, by: str) -> None:
+        _log.info("Shutdown requested", signal=by)
         self.stop.set()
 
-    async def _stopped(self) -> None:
+    async def _wait_for_stop(self) -> None:
         await self.stop.wait()
 
     async def _watch(self) -> None:
@@ -227,44 +234,44 @@ class Process:
             stop=self.stop,
             ready=self._watching,
             trouble=self._readiness.trouble,
-            signals=self._listen_to_signals,
+            signals=self._install_signal_handlers,
             only_open=self._only_open,
         )
 
-    async def _end(
+    async def _shut_down(
         self, work: list[asyncio.Task[None]], leases: list[asyncio.Task[None]], others: list[asyncio.Task[None]]
     ) -> None:
-        """Begin nothing new, finish what was begun while the Leases are still held, give them back, disconnect."""
+        """Stop the queues, finish work in progress while the Leases are held, release them, and disconnect."""
         self.stop.set()
         for subscriber in self._subscribers:
             subscriber.queue.stop()
-        await _finish(work)
+        await _drain_tasks(work)
         for task in leases:
             task.cancel()
-        await _finish(leases)
+        await _drain_tasks(leases)
         await asyncio.gather(*(hold.release() for hold in self._leases))
-        await _finish(others)
+        await _drain_tasks(others)
         if self.metrics is not None:
             await self.metrics.close()
         await self._base.close()
 
-    def _lease_changed(self, component: str, held: bool) -> None:
+    def _on_lease_change(self, component: str, held: bool) -> None:
         self.telemetry.lease(component, held)
         if held:
-            for subscriber in self._led.get(component, []):
+            for subscriber in self._subscribers_by_lease.get(component, []):
                 subscriber.look_again()
 
-    def _alive(self) -> str:
+    def _check_liveness(self) -> str:
         stuck = [s.queue.component for s in self._subscribers if s.queue.busiest_seconds() > STUCK_SECONDS]
-        return f"a reconcile of {', '.join(stuck)} runs for more than {STUCK_SECONDS:.0f} s" if stuck else ""
+        return f"a reconcile of {', '.join(stuck)} has run for more than {STUCK_SECONDS:.0f} s" if stuck else ""
 
-    async def _ready(self) -> str:
-        trouble = await self._readiness.trouble()
-        return trouble or ("" if self._watching.is_set() else "Incidents are not being watched yet")
+    async def _check_readiness(self) -> str:
+        problem = await self._readiness.trouble()
+        return problem or ("" if self._watching.is_set() else "Incidents are not being watched yet")
 
 
-async def _finish(tasks: list[asyncio.Task[None]]) -> None:
-    """Wait for a while, then insist."""
+async def _drain_tasks(tasks: list[asyncio.Task[None]]) -> None:
+    """Wait for the tasks for the grace period, then cancel them."""
     if tasks:
         await asyncio.wait(tasks, timeout=GRACE_SECONDS)
     for task in tasks:

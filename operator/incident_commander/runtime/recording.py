@@ -1,4 +1,4 @@
-"""The audit events in the coordinator's process: a queue for each sink. Imported only where there are some."""
+"""Audit wiring for the coordinator, with one queue per sink. Imported only if sinks are configured."""
 
 from __future__ import annotations
 
@@ -18,39 +18,39 @@ from incident_commander.runtime.process import Process
 
 
 def add_recording(process: Process, cluster: Cluster, lease: LeaseHold) -> tuple[str, ...]:
-    """Bring all sinks what happens while the Lease is held; their names.
+    """Add a recorder for each audit sink and return the sink names.
 
-    One that cannot be used counts as one that is away: people are told, and ended Incidents are kept for it. The others
-    go on.
+    A misconfigured sink is treated as unavailable: it is reported, and terminal Incidents are retained for it. Other
+    sinks are unaffected.
     """
-    sinks, wrong = usable(process.settings.audit_sinks_file) if process.settings.audit_sinks_file else ({}, {})
-    names = (*sinks, *wrong)
+    sinks, errors = usable(process.settings.audit_sinks_file) if process.settings.audit_sinks_file else ({}, {})
+    names = (*sinks, *errors)
     labels = urlencode(process.settings.cluster_labels)
     source = f"incident-commander?{labels}" if labels else "incident-commander"
-    for name, sink in (sinks | {name: _Unusable(why) for name, why in wrong.items()}).items():
+    for name, sink in (sinks | {name: _MisconfiguredSink(error) for name, error in errors.items()}).items():
         recorder = Recorder(
             name, sink, cluster=cluster, clock=process.clock, telemetry=process.telemetry, source=source, beside=names
         )
         process.telemetry.records(name, recorder.waiting_seconds)
         process.add(f"audit-{name}", recorder.reconcile, recorder.interest, lease)
-    for name, why in wrong.items():
-        place = (process.settings.namespace, CONFIG_MAP)
-        unusable = Unusable(cluster, process.clock, place, Reason.NOT_RECORDED, WAITING.format(name) + why)
+    for name, error in errors.items():
+        config_map = (process.settings.namespace, CONFIG_MAP)
+        unusable = Unusable(cluster, process.clock, config_map, Reason.NOT_RECORDED, WAITING.format(name) + error)
         process.repeat(f"settings-of-audit-{name}", unusable.tell, lease)
     return names
 
 
-class _Unusable:
-    """An ``EventSink`` that is away until it is configured rightly, with which the process starts again."""
+class _MisconfiguredSink:
+    """An ``EventSink`` that always fails, until the process restarts with a valid configuration."""
 
     def __init__(self, why: str) -> None:
-        self._why = why
+        self._error = why
 
     async def append(self, event: AuditEvent) -> str:
-        """Never."""
-        raise NotDelivered(self._why, retry_after=PATIENCE.total_seconds())
+        """Raise ``NotDelivered`` with the configuration error."""
+        raise NotDelivered(self._error, retry_after=PATIENCE.total_seconds())
 
     async def read(self) -> AsyncIterator[KeptEvent]:
-        """Nothing."""
-        raise NotDelivered(self._why)
+        """Raise ``NotDelivered`` with the configuration error."""
+        raise NotDelivered(self._error)
         yield

@@ -1,6 +1,6 @@
-"""The file with the report about an Incident, made in a process of its own.
+"""Rendering of Incident reports in a subprocess.
 
-What draws pages is large and busy for half a second: the coordinator has neither the memory nor the time for it.
+The renderer uses too much memory for the coordinator and would block its event loop for half a second.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _LONGEST_SECONDS = 60.0
 
 
 class ReportFiles:
-    """Makes one at a time."""
+    """A generator of report files that renders one at a time."""
 
     def __init__(
         self,
@@ -40,31 +40,31 @@ class ReportFiles:
         self._history = history
         self._clock = clock
         self._namespace = operator_namespace
-        self._one = asyncio.Lock()
+        self._lock = asyncio.Lock()
 
     async def write(self, incident: Incident) -> File:
-        """Gather what belongs to it, and have it written. Raises ``NotDelivered``."""
+        """Gather the Incident's context and render its report. May raise ``NotDelivered``."""
         from incident_commander.history.records import month_of, months_until, read_records
         from incident_commander.history.reports.surroundings import surroundings
 
-        async with self._one:
+        async with self._lock:
             now = self._clock.now()
-            around = await surroundings(
+            context = await surroundings(
                 incident, now=now, metrics=self._metrics, history=self._history, cluster=self._cluster
             )
             try:
                 records, _ = await read_records(self._cluster, self._namespace, months_until(month_of(now)))
             except ClusterError:
-                records = []  # the report is worth more than what they add
-            return await _elsewhere(pickle.dumps((incident, around, now, records)))
+                records = []  # the report is still useful without past records
+            return await _render_in_subprocess(pickle.dumps((incident, context, now, records)))
 
 
-async def _elsewhere(about: bytes) -> File:
+async def _render_in_subprocess(payload: bytes) -> File:
     command = (sys.executable, "-m", __name__)
     pipe = asyncio.subprocess.PIPE
     process = await asyncio.create_subprocess_exec(*command, stdin=pipe, stdout=pipe, stderr=pipe)
     try:
-        written, said = await asyncio.wait_for(process.communicate(about), _LONGEST_SECONDS)
+        stdout, stderr = await asyncio.wait_for(process.communicate(payload), _LONGEST_SECONDS)
     except TimeoutError as error:
         raise NotDelivered(f"the report was not written within {_LONGEST_SECONDS:.0f} s") from error
     finally:
@@ -72,14 +72,14 @@ async def _elsewhere(about: bytes) -> File:
             process.kill()
             await process.wait()
     if process.returncode:
-        last = said.decode(errors="replace").strip().rpartition("\n")[2]
-        raise NotDelivered(f"the report could not be written: {last[:300]}", final=True)
-    file: File = pickle.loads(written)  # noqa: S301 - from our own process
+        last_line = stderr.decode(errors="replace").strip().rpartition("\n")[2]
+        raise NotDelivered(f"the report could not be written: {last_line[:300]}", final=True)
+    file: File = pickle.loads(stdout)  # noqa: S301 - from our own process
     return file
 
 
 def file_of(incident: Incident, around: Surroundings, now: datetime, records: Sequence[Record]) -> File:
-    """A PDF, which chats and phones show; HTML where ReportLab is not installed."""
+    """Render the report as a PDF, which chats and phones preview, or as HTML if ReportLab is not installed."""
     from incident_commander.history.reports.incident import incident_report
 
     document = incident_report(incident, around, now, records)

@@ -1,4 +1,4 @@
-"""Kopf watches Incidents and wakes the components that they concern. Kopf writes nothing, anywhere.
+"""A read-only Kopf watch that passes Incident events to the components.
 
 Only ``on.event`` is used: other handlers would leave annotations and finalizers on Incidents, and an uninstalled
 operator must never leave one stuck.
@@ -32,23 +32,23 @@ from incident_commander.runtime.predicates import Interest, Memory
 from incident_commander.runtime.workqueue import Key, WorkQueue
 
 WATCH_SECONDS = 300
-"""A watch ends after this time, and the next goes on where it ended.
-
-Whole seconds: the API server refuses a fraction."""
+"""The server-side watch timeout, after which the watch resumes. The API server requires whole seconds."""
 LOOK_AGAIN_SECONDS = 60.0
-"""Open Incidents are put into the queue that often, whatever the watch says."""
+"""The resync interval, at which all open Incidents are requeued."""
 FIRST_PAUSE_SECONDS, LONGEST_PAUSE_SECONDS = 1.0, 30.0
 LOOK_FOR_SECONDS = 5.0
-"""Where there can be no watch: until the next look."""
+"""The retry interval while a watch cannot be started."""
 DEAF_SECONDS = 60.0
-"""Without a request for Incidents, and none being answered. Kopf pauses up to 21 s between two of them
-(``NetworkingSettings.error_backoffs``)."""
+"""The watch is stalled after this long with no request or open response.
+
+Kopf backs off for up to 21 s between requests (``NetworkingSettings.error_backoffs``).
+"""
 OPEN = ",".join(f"status.phase!={phase}" for phase in Phase if phase.terminal)
 """Custom resources can be selected by their fields since Kubernetes 1.31 (KEP-4358); before, that is a bad request."""
 _NO_BACKLOG = ",".join(f"status.phase!={phase}" for phase in PHASES)
 
 KEPT = 32
-"""Incidents that wait to be worked on, and need not be asked for then."""
+"""The most queued Incidents whose watch event is cached to save a GET."""
 
 _Send = Callable[[aiohttp.ClientRequest], Awaitable[aiohttp.ClientResponse]]
 
@@ -56,84 +56,84 @@ _log = structlog.get_logger("incident_commander.operators.watching")
 
 
 class Hearing:
-    """Whether Incidents are still followed, by the requests for them: Kopf replaces no watcher that was cancelled."""
+    """A stall detector based on HTTP activity, needed because Kopf does not restart a cancelled watcher."""
 
     def __init__(self) -> None:
         self._last = 0.0
-        self._answer: aiohttp.ClientResponse | None = None
+        self._response: aiohttp.ClientResponse | None = None
 
     def asked(self, now: float) -> None:
-        """A request for Incidents is made."""
+        """Record the start of a list or watch request."""
         self._last = now
 
     def answered(self, answer: aiohttp.ClientResponse) -> None:
-        """It is being answered. A watch is, for minutes."""
-        self._answer = answer
+        """Record the response, which stays open for minutes during a watch."""
+        self._response = answer
 
     def lost(self, now: float) -> bool:
-        """Whether nobody listens any more."""
-        if self._answer is not None and not self._answer.closed:
+        """Return True if the watch has stalled."""
+        if self._response is not None and not self._response.closed:
             self._last = now
         return now - self._last > DEAF_SECONDS
 
 
 class Listener(Protocol):
-    """Who is told what the watch sees."""
+    """A receiver of Incident watch events."""
 
     def begin(self) -> None:
-        """A list begins: what it does not show was deleted, or is archived."""
+        """Start a relist. Incidents missing from it were deleted or archived."""
         ...
 
     def saw(self, event_type: str | None, body: Mapping[str, Any]) -> None:
-        """An event of the watch; ``event_type`` None is an object of the initial list."""
+        """Handle a watch event. ``event_type`` is None for the initial list."""
         ...
 
     def look_again(self) -> None:
-        """It is time to look at everything that is open."""
+        """Handle the periodic resync."""
         ...
 
 
 class Subscriber:
-    """One component's view of the watch: wakes its queue for news, and now and then for what is still open.
+    """A listener that queues a component's Incidents on relevant changes and on each resync.
 
-    ``keeps``: also what it showed, until that is worked on.
+    With ``keeps``, it also caches each event's object until the reconcile.
     """
 
     def __init__(self, queue: WorkQueue, interest: Interest, *, keeps: bool = False) -> None:
         self.queue = queue
-        self._memory = Memory(interest)
+        self._filter = Memory(interest)
         self._open: set[Key] = set()
-        self._kept = KEPT if keeps else 0
-        self._told: OrderedDict[Key, Object] = OrderedDict()
+        self._max_cached = KEPT if keeps else 0
+        self._cached: OrderedDict[Key, Object] = OrderedDict()
 
     def begin(self) -> None:
-        """A list begins."""
+        """Clear the tracked Incidents at the start of a relist."""
         self._open.clear()
-        self._told.clear()
+        self._cached.clear()
 
     def saw(self, event_type: str | None, body: Mapping[str, Any]) -> None:
-        """An event of the watch; ``event_type`` None is an object of the initial list."""
+        """Queue the Incident if it changed in a relevant way. ``event_type`` is None for the initial list."""
         meta = body.get("metadata") or {}
         key = Key(str(meta.get("namespace")), str(meta.get("name")))
-        if event_type == "DELETED":  # or ended, where only open ones are watched: it may come back
-            self._memory.forget(body)
-        news = event_type != "DELETED" and self._memory.news(body)
-        rests = not news and LABEL_ARCHIVED in (meta.get("labels") or {})
-        if event_type == "DELETED" or rests or not self._memory.concerned(body):
+        if event_type == "DELETED":  # or became terminal in a filtered watch, and may reopen
+            self._filter.forget(body)
+        changed = event_type != "DELETED" and self._filter.news(body)
+        is_dormant = not changed and LABEL_ARCHIVED in (meta.get("labels") or {})
+        if event_type == "DELETED" or is_dormant or not self._filter.concerned(body):
             self._open.discard(key)
-            self._told.pop(key, None)
+            self._cached.pop(key, None)
             return
         self._open.add(key)
-        if news or key in self._told:
-            self._told[key] = dict(body)
-            if len(self._told) > self._kept:
-                self._told.popitem(last=False)
-        if news:
+        if changed or key in self._cached:
+            self._cached[key] = dict(body)
+            if len(self._cached) > self._max_cached:
+                self._cached.popitem(last=False)
+        if changed:
             self.queue.add(key)
 
     def told(self, key: Key) -> Object | None:
-        """An Incident as the watch showed it last, if that is news still: asked for once."""
-        return self._told.pop(key, None)
+        """Remove and return the Incident cached from its latest watch event, if any."""
+        return self._cached.pop(key, None)
 
     def look_again(self) -> None:
         """Put every open Incident into the queue."""
@@ -151,50 +151,49 @@ async def watch(
     signals: Callable[[], None] = lambda: None,
     only_open: bool = False,
 ) -> None:
-    """Feed the listeners until ``stop`` is set. Whatever ends the watch before is logged, and it is begun anew.
+    """Pass Incident events to the listeners until ``stop`` is set, restarting the watch with backoff.
 
-    To Kopf an error that the API server sends in a watch (etcd changes its leader, a time-out) is the end of the
-    operator, and one that it cannot resolve is a watch of nothing. ``ready`` is not set while nothing is being watched.
-    ``trouble`` tells why there can be no watch now (empty: there can). ``signals`` takes those back that Kopf listens
-    to: it needs seconds to end, and work and Leases should not wait for that. ``only_open``: nobody asks for
-    Incidents that have ended, so the API server need not send them.
+    Kopf exits on an error event in the watch, such as an etcd leader change, and watches nothing if it cannot resolve
+    the resource. ``ready`` is set only while the watch runs. ``trouble`` returns why it cannot start, or an empty
+    string. ``signals`` reinstalls the handlers that Kopf replaces, so that shutdown does not wait seconds for Kopf.
+    ``only_open`` filters out terminal Incidents on the server.
     """
-    again = asyncio.create_task(_look_again(listeners))
+    resync = asyncio.create_task(_resync_periodically(listeners))
     clock, pause = asyncio.get_running_loop().time, FIRST_PAUSE_SECONDS
     try:
         while not stop.is_set():
-            await _no_trouble(trouble, stop)
+            await _wait_until_watchable(trouble, stop)
             if stop.is_set():
                 return
             began = clock()
-            reason = await _follow(transport, listeners, stop, ready, signals, only_open)
+            reason = await _run_kopf(transport, listeners, stop, ready, signals, only_open)
             if stop.is_set():
                 return
             ready.clear()
             pause = FIRST_PAUSE_SECONDS if clock() - began > LONGEST_PAUSE_SECONDS else pause
-            _log.error("Incidents are no longer watched; beginning anew", reason=reason, again_in_seconds=pause)
+            _log.error("Incident watch ended; restarting", reason=reason, again_in_seconds=pause)
             with contextlib.suppress(TimeoutError):
                 await asyncio.wait_for(stop.wait(), pause)
             pause = min(2 * pause, LONGEST_PAUSE_SECONDS)
     finally:
-        again.cancel()
-        await asyncio.wait({again})
+        resync.cancel()
+        await asyncio.wait({resync})
 
 
-async def _no_trouble(trouble: Callable[[], Awaitable[str]], stop: asyncio.Event) -> None:
-    """Wait until there can be a watch, or ``stop`` is set; say once why there is none, and when there is again."""
-    told = ""
-    while (found := await trouble()) and not stop.is_set():
-        if found != told:
-            _log.error("Incidents cannot be watched; trying again", reason=found, every_seconds=LOOK_FOR_SECONDS)
-        told = found
+async def _wait_until_watchable(check: Callable[[], Awaitable[str]], stop: asyncio.Event) -> None:
+    """Wait until a watch is possible or ``stop`` is set. Log each new problem once, and the recovery."""
+    logged = ""
+    while (problem := await check()) and not stop.is_set():
+        if problem != logged:
+            _log.error("Incidents cannot be watched; trying again", reason=problem, every_seconds=LOOK_FOR_SECONDS)
+        logged = problem
         with contextlib.suppress(TimeoutError):
             await asyncio.wait_for(stop.wait(), LOOK_FOR_SECONDS)
-    if told and not found:
+    if logged and not problem:
         _log.info("Incidents can be watched again")
 
 
-async def _follow(
+async def _run_kopf(
     transport: Transport,
     listeners: Sequence[Listener],
     stop: asyncio.Event,
@@ -202,16 +201,16 @@ async def _follow(
     signals: Callable[[], None],
     only_open: bool,
 ) -> str:
-    """Run Kopf until it ends, or hears nothing any more; why it did."""
+    """Run Kopf until it exits or stalls, and return the reason."""
     registry = kopf.OperatorRegistry()
     connections: list[_Connection] = []
-    hearing = Hearing()
+    liveness = Hearing()
 
-    def tell(event_type: str | None, body: Mapping[str, Any]) -> None:
+    def dispatch(event_type: str | None, body: Mapping[str, Any]) -> None:
         for listener in listeners:
             listener.saw(event_type, body)
 
-    backlog = Backlog(KubernetesCluster(transport, Identity()), partial(tell, None))
+    backlog = Backlog(KubernetesCluster(transport, Identity()), partial(dispatch, None))
 
     def listing() -> None:
         backlog.end()
@@ -220,14 +219,14 @@ async def _follow(
 
     @kopf.on.login(registry=registry)
     async def login(**_: Any) -> kopf.AiohttpSession:
-        connections.append(await connection_info(transport, listing, hearing, only_open=only_open, rest=backlog.begin))
+        connections.append(await connection_info(transport, listing, liveness, only_open=only_open, rest=backlog.begin))
         return connections[-1]
 
     @kopf.on.event(INCIDENT.group, INCIDENT.version, INCIDENT.plural, registry=registry)
     async def incident(event: Mapping[str, Any], **_: Any) -> None:
         if event["type"] is not None:
             backlog.shown(event["object"])
-        tell(event["type"], event["object"])
+        dispatch(event["type"], event["object"])
 
     tasks = await kopf.spawn_tasks(
         registry=registry,
@@ -240,25 +239,25 @@ async def _follow(
         ready_flag=ready,
     )
     signals()
-    running = asyncio.create_task(kopf.run_tasks(tasks, ignored=_All()), name="kopf")
-    deaf = asyncio.create_task(_until_lost(hearing, ready))
+    running = asyncio.create_task(kopf.run_tasks(tasks, ignored=_AllTasks()), name="kopf")
+    stalled = asyncio.create_task(_wait_for_stall(liveness, ready))
     try:
-        await asyncio.wait({running, deaf}, return_when=asyncio.FIRST_COMPLETED)
+        await asyncio.wait({running, stalled}, return_when=asyncio.FIRST_COMPLETED)
         if not running.done():
-            return "nobody asks for Incidents any more"
+            return "the watch stalled"
         error = running.exception()
-        return f"{type(error).__name__}: {error}" if error is not None else "Kopf ended by itself"
+        return f"{type(error).__name__}: {error}" if error is not None else "Kopf exited unexpectedly"
     finally:
-        for task in (running, deaf):
+        for task in (running, stalled):
             task.cancel()
-        await asyncio.gather(running, deaf, return_exceptions=True)
+        await asyncio.gather(running, stalled, return_exceptions=True)
         backlog.end()
         for connection in connections:
             await connection.aiohttp_session.close()
 
 
-class _All(Collection[Any]):
-    """Every task of the process. When Kopf ends it cancels whatever was begun after it, unless told to ignore it."""
+class _AllTasks(Collection[Any]):
+    """A collection that contains every task. On exit, Kopf cancels all newer tasks that it is not set to ignore."""
 
     def __contains__(self, task: object) -> bool:
         return True
@@ -270,37 +269,37 @@ class _All(Collection[Any]):
         return 0
 
 
-async def _until_lost(hearing: Hearing, ready: asyncio.Event) -> None:
+async def _wait_for_stall(liveness: Hearing, ready: asyncio.Event) -> None:
     await ready.wait()
-    hearing.asked(asyncio.get_running_loop().time())
+    liveness.asked(asyncio.get_running_loop().time())
     while True:
         await asyncio.sleep(DEAF_SECONDS / 10)
-        if hearing.lost(asyncio.get_running_loop().time()):
+        if liveness.lost(asyncio.get_running_loop().time()):
             return
 
 
 def settings() -> kopf.OperatorSettings:
-    """Kopf set up to read only."""
-    found = kopf.OperatorSettings()
-    found.posting.enabled = False
-    found.posting.reporting_component = EVENT_COMPONENT
-    found.scanning.disabled = True
-    found.watching.server_timeout = WATCH_SECONDS
-    found.watching.connect_timeout = 10.0
-    found.watching.chunk_size = PAGE
-    found.queueing.exit_timeout = 0.5
-    # Until then Kopf holds what it showed last, of each Incident: a long list would be in memory as a whole.
-    found.queueing.idle_timeout = 0.05
-    found.process.ultimate_exiting_timeout = None
-    # Never used with on.event alone; named all the same, since the defaults are shared by every Kopf operator.
-    found.persistence.finalizer = f"{GROUP}/kopf"
-    found.persistence.progress_storage = kopf.AnnotationsProgressStorage(prefix=GROUP)
-    found.persistence.diffbase_storage = _NothingCompared()
-    return found
+    """Return Kopf settings for a read-only watch."""
+    config = kopf.OperatorSettings()
+    config.posting.enabled = False
+    config.posting.reporting_component = EVENT_COMPONENT
+    config.scanning.disabled = True
+    config.watching.server_timeout = WATCH_SECONDS
+    config.watching.connect_timeout = 10.0
+    config.watching.chunk_size = PAGE
+    config.queueing.exit_timeout = 0.5
+    # Kopf holds each Incident's last event until this timeout, so a long one would keep the whole list in memory.
+    config.queueing.idle_timeout = 0.05
+    config.process.ultimate_exiting_timeout = None
+    # Unused with on.event handlers, but set anyway because all Kopf operators share the default names.
+    config.persistence.finalizer = f"{GROUP}/kopf"
+    config.persistence.progress_storage = kopf.AnnotationsProgressStorage(prefix=GROUP)
+    config.persistence.diffbase_storage = _NullDiffBase()
+    return config
 
 
-class _NothingCompared(kopf.DiffBaseStorage):
-    """Kopf copies each object of each event to compare it with what it stored, which only other handlers use."""
+class _NullDiffBase(kopf.DiffBaseStorage):
+    """A no-op diff base. Kopf otherwise copies every event's object for diffs that ``on.event`` does not use."""
 
     def build(self, **_: Any) -> kopf.BodyEssence:
         return cast(kopf.BodyEssence, {})
@@ -314,7 +313,10 @@ class _NothingCompared(kopf.DiffBaseStorage):
 
 @dataclass(frozen=True, kw_only=True)
 class _Connection(kopf.AiohttpSession):
-    """Kopf would judge certificates otherwise than our own requests do. Credentials that were refused stay so."""
+    """A Kopf session with the transport's TLS settings.
+
+    Equality uses the credentials, so rejected ones stay rejected.
+    """
 
     authorization: str = field(repr=False)
     aiohttp_session: aiohttp.ClientSession = field(compare=False, repr=False)
@@ -328,55 +330,55 @@ async def connection_info(
     only_open: bool = False,
     rest: Callable[[], None] = lambda: None,
 ) -> _Connection:
-    """The transport's address and credentials, as Kopf wants them; asked for again when they are refused.
+    """Build a Kopf session from the transport's credentials. Kopf calls this again if they are rejected.
 
-    ``listing`` is called when a list of Incidents begins. Archived ones are left out of it, and not out of the watch:
-    with Kopf's own selectors, which count for both, nobody would hear that a person wants one undone. ``rest`` is
-    called when the list leaves out the backlog as well.
+    Archived Incidents are excluded from lists but not from the watch, which must see undo requests; Kopf's own
+    selectors would apply to both. ``listing`` is called when a list starts, and ``rest`` if that list also excludes the
+    backlog.
     """
-    found = await transport.credentials()
-    heard = hearing or Hearing()
+    credentials = await transport.credentials()
+    liveness = hearing or Hearing()
 
     async def select(request: aiohttp.ClientRequest, send: _Send) -> aiohttp.ClientResponse:
         query = request.url.query
         if not request.url.path.endswith(f"/{INCIDENT.plural}"):
             return await send(request)
-        lists = "watch" not in query
-        begins = lists and "continue" not in query
-        if begins:
+        is_list = "watch" not in query
+        is_first_page = is_list and "continue" not in query
+        if is_first_page:
             listing()
-        if lists:
+        if is_list:
             request.url = request.url.update_query(labelSelector=NOT_ARCHIVED)
-        heard.asked(asyncio.get_running_loop().time())
-        selector = OPEN if only_open else _NO_BACKLOG if lists else ""
-        answer = await (_selected(request, send, selector) if selector else send(request))
-        heard.answered(answer)
-        if begins and answer.ok and request.url.query.get("fieldSelector") == _NO_BACKLOG:
+        liveness.asked(asyncio.get_running_loop().time())
+        selector = OPEN if only_open else _NO_BACKLOG if is_list else ""
+        response = await (_send_with_selector(request, send, selector) if selector else send(request))
+        liveness.answered(response)
+        if is_first_page and response.ok and request.url.query.get("fieldSelector") == _NO_BACKLOG:
             rest()
-        return answer
+        return response
 
     session = aiohttp.ClientSession(
-        connector=aiohttp.TCPConnector(limit=0, ssl=found.tls),
-        headers={"Authorization": found.authorization} if found.authorization else {},
-        proxy=found.proxy or environment_proxy(found.server),
+        connector=aiohttp.TCPConnector(limit=0, ssl=credentials.tls),
+        headers={"Authorization": credentials.authorization} if credentials.authorization else {},
+        proxy=credentials.proxy or environment_proxy(credentials.server),
         middlewares=(select,),
     )
-    return _Connection(server=found.server, authorization=found.authorization, aiohttp_session=session)
+    return _Connection(server=credentials.server, authorization=credentials.authorization, aiohttp_session=session)
 
 
-async def _selected(request: aiohttp.ClientRequest, send: _Send, selector: str) -> aiohttp.ClientResponse:
-    """The answer with the Incidents of these fields; with all where the server cannot leave any out."""
-    whole = request.url
-    request.url = whole.update_query(fieldSelector=selector)
-    answer = await send(request)
-    if answer.status != HTTPStatus.BAD_REQUEST:
-        return answer
-    answer.release()
-    request.url = whole
+async def _send_with_selector(request: aiohttp.ClientRequest, send: _Send, selector: str) -> aiohttp.ClientResponse:
+    """Send the request with a field selector, and retry without it if the server does not support it."""
+    unfiltered_url = request.url
+    request.url = unfiltered_url.update_query(fieldSelector=selector)
+    response = await send(request)
+    if response.status != HTTPStatus.BAD_REQUEST:
+        return response
+    response.release()
+    request.url = unfiltered_url
     return await send(request)
 
 
-async def _look_again(listeners: Sequence[Listener]) -> None:
+async def _resync_periodically(listeners: Sequence[Listener]) -> None:
     while True:
         await asyncio.sleep(LOOK_AGAIN_SECONDS)
         for listener in listeners:

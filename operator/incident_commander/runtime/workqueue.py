@@ -1,8 +1,8 @@
-"""A work queue as controllers have it: keyed, de-duplicating, delayed, with back-off and bounded concurrency.
+"""A controller work queue with deduplication, delays, backoff and bounded concurrency.
 
-Modelled on client-go's ``util/workqueue`` and controller-runtime's reconcile loop: a key that is added while it
-waits is there once; one that is added while it is worked on is worked on again afterwards, never twice at once.
-Time is the running loop's, so that tests may bring a virtual one.
+Modelled on client-go's ``util/workqueue`` and controller-runtime's reconcile loop. A key is queued at most once. If it
+is added during its reconcile, it runs again afterwards, never concurrently. Timing uses the event loop's clock, so
+tests can use virtual time.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from incident_commander.errors import ClusterError, Throttled
 _log = structlog.get_logger("incident_commander.operators.workqueue")
 
 Reconcile = Callable[[str, str], Awaitable[float | None]]
-"""Works on one object; answers the seconds after which it wants to look again, or None."""
+"""Reconciles one object and returns the requeue delay in seconds, or None."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
@@ -31,19 +31,19 @@ class Key:
     name: str
 
     def __str__(self) -> str:
-        """``namespace/name``."""
+        """Format as ``namespace/name``."""
         return f"{self.namespace}/{self.name}"
 
 
 @dataclass(frozen=True, slots=True)
 class Backoff:
-    """Seconds until a failed key is tried again: doubled each time up to ``cap``, of which between half and all."""
+    """Exponential backoff in seconds, doubling up to ``cap``, with jitter between 50 and 100 %."""
 
     first: float = 0.25
     cap: float = 60.0
 
     def delay(self, failures: int, jitter: float) -> float:
-        """After so many failures in a row (1 is the first); ``jitter`` is a random number from 0 to 1."""
+        """Return the delay after this many consecutive failures. ``jitter`` is a random number from 0 to 1."""
         full: float = min(self.cap, self.first * 2.0 ** min(failures - 1, 32))
         return full * (0.5 + jitter / 2)
 
@@ -74,30 +74,30 @@ class WorkQueue:
         self._due: asyncio.Queue[Key | None] = asyncio.Queue()
         self._waiting: dict[Key, float] = {}
         self._working: dict[Key, float] = {}
-        self._again: set[Key] = set()
+        self._dirty: set[Key] = set()
         self._timers: dict[Key, asyncio.TimerHandle] = {}
         self._failures: dict[Key, int] = {}
         self._stopping = False
 
     def add(self, key: Key) -> None:
-        """Work on it as soon as a worker is free."""
+        """Queue the key for the next free worker."""
         if self._stopping:
             return
         timer = self._timers.pop(key, None)
         if timer is not None:
             timer.cancel()
         if key in self._working:
-            self._again.add(key)
+            self._dirty.add(key)
         elif key not in self._waiting:
             self._waiting[key] = _now()
             self._due.put_nowait(key)
 
     def add_after(self, key: Key, seconds: float) -> None:
-        """Work on it then, or earlier when it was to be worked on earlier anyway."""
+        """Queue the key after a delay, unless it is already due earlier."""
         if seconds <= 0:
             self.add(key)
             return
-        if self._stopping or key in self._waiting or key in self._again:
+        if self._stopping or key in self._waiting or key in self._dirty:
             return
         when = _now() + seconds
         timer = self._timers.get(key)
@@ -108,27 +108,27 @@ class WorkQueue:
         self._timers[key] = asyncio.get_running_loop().call_at(when, self._fire, key)
 
     def busiest_seconds(self) -> float:
-        """How long the longest running reconcile has been running; 0 when idle. For liveness."""
+        """Return the age of the longest-running reconcile, or 0 if idle, for the liveness probe."""
         return max((_now() - started for started in self._working.values()), default=0.0)
 
     def depth(self) -> int:
-        """How many keys are due and not yet worked on."""
+        """Return the number of keys waiting for a worker."""
         return len(self._waiting)
 
     def oldest_seconds(self) -> float:
-        """How long the key that waits longest has been due; 0 when none waits."""
+        """Return how long the oldest key has waited for a worker, or 0 if none is waiting."""
         return max((_now() - due_at for due_at in self._waiting.values()), default=0.0)
 
     def idle(self) -> bool:
-        """Whether nothing is due or being worked on (timers may be set)."""
-        return not self._waiting and not self._working and not self._again
+        """Return True if no key is waiting or being reconciled. Delayed keys are ignored."""
+        return not self._waiting and not self._working and not self._dirty
 
     async def run(self) -> None:
-        """Work until ``stop``; what is being worked on then is finished."""
+        """Process keys until ``stop`` is called, then finish the reconciles in progress."""
         await asyncio.gather(*(self._work() for _ in range(self._workers)))
 
     def stop(self) -> None:
-        """Begin nothing new."""
+        """Stop starting new reconciles."""
         self._stopping = True
         for timer in self._timers.values():
             timer.cancel()
@@ -147,15 +147,15 @@ class WorkQueue:
             if self._telemetry is not None:
                 self._telemetry.waited(self.component, _now() - due_at)
             try:
-                await self._once(key)
+                await self._reconcile_once(key)
             finally:
                 del self._working[key]
-            if key in self._again:
-                self._again.discard(key)
+            if key in self._dirty:
+                self._dirty.discard(key)
                 self.add(key)
 
-    async def _once(self, key: Key) -> None:
-        """One reconcile, as a task of its own: whatever it raises is looked at, not caught."""
+    async def _reconcile_once(self, key: Key) -> None:
+        """Run one reconcile in a separate task, so that its exception can be inspected without stopping the worker."""
         started = _now()
         with structlog.contextvars.bound_contextvars(component=self.component, incident=str(key)):
             task = asyncio.ensure_future(self._reconcile(key.namespace, key.name))
@@ -165,39 +165,39 @@ class WorkQueue:
                 task.cancel()
                 await asyncio.wait({task})
                 raise
-            result = self._settle(key, task)
+            result = self._handle_result(key, task)
         if self._telemetry is not None:
             self._telemetry.reconciled(self.component, result, _now() - started)
 
-    def _settle(self, key: Key, task: asyncio.Future[float | None]) -> str:
-        """Put the key back as the outcome wants it."""
+    def _handle_result(self, key: Key, task: asyncio.Future[float | None]) -> str:
+        """Requeue the key according to the task's outcome, and return the result label for metrics."""
         if task.cancelled():
             return "Cancelled"
         error = task.exception()
         if error is None:
             self._failures.pop(key, None)
-            again = task.result()
-            if again is not None:
-                self._later(key, again)
+            requeue_after = task.result()
+            if requeue_after is not None:
+                self._requeue(key, requeue_after)
             return "Done"
         failures = self._failures[key] = self._failures.get(key, 0) + 1
         delay = self._backoff.delay(failures, self._jitter())
         if isinstance(error, Throttled):
             delay = max(delay, error.retry_after)
-        self._later(key, delay)
+        self._requeue(key, delay)
         if isinstance(error, ClusterError):
-            if failures & (failures - 1) == 0:  # 1, 2, 4, 8 ...: what lasts is not told at every try
+            if failures & (failures - 1) == 0:  # log only failures 1, 2, 4, 8, ...
                 _log.warning("Reconcile failed", error=str(error), failures=failures, again_in_seconds=round(delay, 2))
             return "Retried"
         _log.error("Reconcile crashed", exc_info=error, failures=failures, again_in_seconds=round(delay, 2))
         return "Crashed"
 
-    def _later(self, key: Key, seconds: float) -> None:
-        """``add_after`` for the key that is just being finished."""
-        if key in self._again or self._stopping:
+    def _requeue(self, key: Key, seconds: float) -> None:
+        """Requeue the key whose reconcile is just finishing."""
+        if key in self._dirty or self._stopping:
             return
         if seconds <= 0:
-            self._again.add(key)
+            self._dirty.add(key)
         else:
             self.add_after(key, seconds)
 

@@ -82,6 +82,6 @@ def test_the_write_and_its_undo_know_the_job_from_another_of_its_name() -> None:
     assert is_undone(kept, failed) == ("Undone", "it was not deleted")
     again = json.loads(step.undo.operations[0].value or "")
     again["metadata"]["uid"] = "uid-again"
-    assert is_undone(kept, again) == ("Undone", "it was made again")
+    assert is_undone(kept, again) == ("Undone", "it was recreated")
     stranger = {**failed, "metadata": {**failed["metadata"], "uid": "another"}}
     assert (is_undone(kept, stranger) or ("",))[0] == "TargetReplaced"

@@ -101,7 +101,7 @@ class TestTheWrite:
     def test_is_for_this_incarnation_of_the_cron_job(self) -> None:
         other = cron_job()
         other["metadata"]["uid"] = "another"
-        with pytest.raises(Refusal, match="another object now"):
+        with pytest.raises(Refusal, match="was recreated"):
             to_do(plan(RUN, cron_job()), other)
 
     def test_is_taken_back_by_deleting_our_job_and_no_other(self) -> None:

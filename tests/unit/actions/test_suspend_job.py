@@ -48,5 +48,5 @@ def test_any_sign_that_it_is_to_run_on_leaves_it_to_people(how):
 
 def test_one_that_has_ended_is_left_alone():
     ended = {"conditions": [{"type": "Complete", "status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z"}]}
-    with pytest.raises(Refusal, match="has ended"):
+    with pytest.raises(Refusal, match="has already finished"):
         step(status=ended)

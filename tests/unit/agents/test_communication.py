@@ -70,19 +70,17 @@ class TestStory:
         return account(case, a_plan(), policy(mode), found, {})
 
     def test_begins_with_the_verdict(self) -> None:
-        assert self.tell().story.startswith("About to be done: scale web from 2 to 3")
+        assert self.tell().story.startswith("About to be applied: scale web from 2 to 3")
         assert self.tell(Mode.APPROVE).story.startswith("Waiting for approval: scale web from 2 to 3")
         assert self.tell(Mode.OBSERVE).story.startswith("Recommended: scale web from 2 to 3")
 
     def test_says_what_is_in_the_way(self) -> None:
         told = self.tell(found=FROZEN)
-        assert told.story.startswith(
-            "Held back (FreezeWindow): scale web from 2 to 3\nIn the way: freeze window christmas"
-        )
+        assert told.story.startswith("Blocked (FreezeWindow): scale web from 2 to 3\nReason: freeze window christmas")
         assert told.hold == FROZEN.message
 
     def test_says_what_comes_next(self) -> None:
-        assert "\nNext: done as soon as a quorum agrees, then measured for" in self.tell().story
+        assert "\nNext: the plan is applied as soon as a quorum agrees, then verified for" in self.tell().story
 
     def test_the_same_facts_give_the_same_words(self) -> None:
         assert self.tell() == self.tell()

@@ -146,7 +146,7 @@ class TestAssessment:
     def test_says_once_what_several_alerts_of_a_name_say(self) -> None:
         found = assess(an_incident(), [ACTIVE, ACTIVE, ABSENT], None, evidence_of())
         name = ACTIVE.alert.name
-        assert found.message == f"{name} is active (2 alerts), {name} is no longer active; no object to look at"
+        assert found.message == f"{name} is active (2 alerts), {name} is no longer active; no target object"
         assert len(found.evidence) == 2
 
     def test_pins_the_target_and_cites_what_it_saw(self) -> None:

@@ -81,9 +81,9 @@ async def test_values_expire_one_by_one_by_the_injected_clock(monkeypatch: pytes
 async def test_guard_inputs_are_released_with_the_incident(world: World) -> None:
     reader, incident = RulebookReader(world.cluster(), "incident-commander"), an_incident()
     await reader.read(incident, [], world.clock.now())
-    assert reader._asked
+    assert reader._reads
     del incident
-    assert not reader._asked
+    assert not reader._reads
 
 
 async def test_an_inherited_context_retains_no_lists(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -103,14 +103,14 @@ class TestForecast:
         found = forecast(seen(memory(200, 4, 7)), None)
         assert found is not None
         assert found.abstained
-        assert "7 points" in found.message
+        assert "7 samples" in found.message
         assert found.exhaustion_seconds is None
 
     def test_noise_near_the_limit_is_an_honest_abstention(self) -> None:
         found = forecast(seen(memory(240, 0, 20, noise=8.0)), None)
         assert found is not None
         assert found.abstained
-        assert "either sign" in found.message
+        assert "rising or falling" in found.message
 
     def test_a_flat_series_far_from_its_limit_is_not_worth_a_word(self) -> None:
         assert forecast(seen(memory(40, 0)), None) is None

@@ -103,7 +103,7 @@ def test_a_plan_that_fits_into_no_statement_is_named_with_the_reason() -> None:
     found = proposal(an_incident(), Candidates((huge,), ()))
     assert not found.plans
     assert "r: PlanTooLarge" in found.message
-    assert "do it by hand: change all of it" in found.message
+    assert "apply it manually: change all of it" in found.message
 
 
 def scaled(replicas: int = 2, generation: int = 3) -> Situation:

@@ -45,7 +45,7 @@ async def test_the_coordinator_goes_on_without_and_says_why(tmp_path: Path) -> N
     ("sinks", "waited_for", "told"),
     [
         (f"{GOOD}\nbucket: {{type: s3, bucket: b}}", ("good", "bucket"), "wait for sink bucket: region is missing"),
-        (f"{GOOD}\nbucket: {{type: s3, regoin: eu}}", ("good", "bucket"), "sink bucket: .*s3 knows no regoin"),
+        (f"{GOOD}\nbucket: {{type: s3, regoin: eu}}", ("good", "bucket"), "sink bucket: .*s3 has no setting regoin"),
         ("- good", ("audit-sinks",), "wait for sink audit-sinks: .*: it must be a map"),
     ],
     ids=["something is missing", "a word is misspelt", "the whole file"],

@@ -22,7 +22,7 @@ async def test_signals_and_other_clusters_alerts_are_left_counted_and_logged() -
     assert fates(response) == ["Created"]
     assert [one["reason"] for one in response.json()["left"]] == ["Signal", "OtherCluster"]
     assert [stored.spec.alerts[0].fingerprint for stored in bench.incidents()] == [f"{3:016x}"]
-    assert [line["reason"] for line in logs if line["event"] == "Alerts were left"] == ["Signal", "OtherCluster"]
+    assert [line["reason"] for line in logs if line["event"] == "Alerts were ignored"] == ["Signal", "OtherCluster"]
     async with client(app) as http:
         text = (await http.get("/metrics")).text
     assert 'incident_commander_gateway_left_alerts_total{reason="OtherCluster"} 1.0' in text
@@ -77,4 +77,4 @@ async def test_an_alert_that_nobody_measured_is_about_no_workload() -> None:
     await post(bench.app(), failed)
     [stored] = bench.incidents("shop")
     assert stored.spec.target_ref is None
-    assert "Look at the data source" in stored.spec.description
+    assert "Check the data source" in stored.spec.description

@@ -75,7 +75,7 @@ class TestWhatIsStored:
     async def test_a_storm_is_told_as_a_warning_and_by_writes_not_by_alerts(self, bench: Bench, lines: Lines) -> None:
         await post(bench.app(LIMITED), *(about(number) for number in range(1000)))
         [storm] = at(lines, "warning")
-        assert storm["event"] == "Alert storm: one Incident stands for all further alerts of its namespace"
+        assert storm["event"] == "Alert storm: one Incident collects all further alerts of the namespace"
         assert storm["incident"] == next(one.key for one in bench.incidents() if one.spec.storm)
         assert len(lines) < 10
         assert sum(count for line in lines for count in line["fates"].values()) == 1000

@@ -166,7 +166,7 @@ class TestAnOddAlert:
         )
         assert (first.starts_at, again.starts_at) == (NOW, NOW + timedelta(minutes=7))
         assert sent_start(first) == sent_start(again)
-        assert "has no time" in said_of(first)
+        assert "is not a valid time" in said_of(first)
 
     def test_without_a_status_is_what_the_notification_is_or_what_its_end_says(self) -> None:
         past, ahead = "2026-11-30T12:00:00Z", "2026-12-01T12:00:00Z"

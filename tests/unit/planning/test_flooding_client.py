@@ -34,7 +34,7 @@ def actions(found: Candidates) -> list[list[ActionName]]:
 def test_a_client_that_is_named_is_kept_away_and_people_are_asked_next() -> None:
     found = planned(CLIENT)
     assert actions(found) == [[ActionName.LIMIT_TRAFFIC], [ActionName.ESCALATE]], found.message
-    assert "keep the pods app=loader of namespace shop away from Deployment/shop/web" in found.plans[0].summary
+    assert "block the pods app=loader of namespace shop from reaching Deployment/shop/web" in found.plans[0].summary
     assert found.plans[0].steps[0].undo.possible
 
 

@@ -40,17 +40,17 @@ def test_what_is_set_is_text_whatever_it_looks_like() -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("chat: {type: slac}", "chat is of type 'slac'; there are slack"),
+        ("chat: {type: slac}", "chat is of type 'slac'; valid types: slack"),
         ("chat: {url: x}", "chat has no type"),
         ("chat: slack", "chat must be a map"),
         ("- chat", "must be a map of destinations"),
         ("Chat Room: {type: slack}", "called 'Chat Room'"),
-        ("chat: {type: slack, adress: x}", "chat: slack knows no adress; it knows url"),
-        ("chat: {type: slack, url: [x]}", "url must be text"),
-        ("chat: {type: slack", "it is no YAML"),
+        ("chat: {type: slack, adress: x}", "chat: slack has no setting adress; valid settings: url"),
+        ("chat: {type: slack, url: [x]}", "url must be a string"),
+        ("chat: {type: slack", "invalid YAML"),
         ("chat: {type: slack, url: chat.example}", "destination chat: "),
         ("webhook: {type: slack, url: 'https://x.example'}", "choose another name"),
-        ("\n".join(f"c{n}: {{type: slack}}" for n in range(17)), "there are 18 destinations"),
+        ("\n".join(f"c{n}: {{type: slack}}" for n in range(17)), "there are 18 notification destinations"),
     ],
 )
 def test_a_mistake_is_told_with_the_name_of_the_destination(tmp_path: Path, text: str, said: str) -> None:

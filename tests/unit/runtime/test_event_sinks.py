@@ -23,7 +23,7 @@ def test_each_has_its_driver_and_what_it_is_told(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("a: {type: kafka}", "a is of type 'kafka'; there are dynamodb, kinesis, s3, postgresql, file"),
+        ("a: {type: kafka}", "a is of type 'kafka'; valid types: dynamodb, kinesis, s3, postgresql, file"),
         ("\n".join(f"s{n}: {{type: file}}" for n in range(5)), "at most 4"),
         ("a: {type: dynamodb, table: incidents}", "must be an ARN such as arn:aws:dynamodb:"),
         ("a: {type: kinesis}", "stream is ''"),

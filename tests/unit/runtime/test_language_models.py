@@ -36,16 +36,16 @@ def test_the_file_says_who_is_asked_and_for_how_much(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("models: {}", "models has none"),
+        ("models: {}", "models is empty"),
         ("model: {}", "it must be a map that has models, tasks, limits"),
-        ("models: {small: {type: gpt}}", "there are openai-compatible, bedrock"),
+        ("models: {small: {type: gpt}}", "valid types: openai-compatible, bedrock"),
         ("models: {small: {type: bedrock}}", "model small: region is missing"),
         ("models: {small: {type: bedrock, region: frankfurt}}", "region is 'frankfurt'; it must be one of AWS"),
         (f"models: {{{SMALL}}}\ntasks: {{explain: [big]}}", "tasks.explain must be a list of models"),
-        (f"models: {{{SMALL}}}\ntasks: {{compare: [small]}}", "tasks.compare: small compares no texts"),
+        (f"models: {{{SMALL}}}\ntasks: {{compare: [small]}}", "tasks.compare: small is not an embedding model"),
         (
             f"models: {{{SMALL}, {EMBEDS}}}\ntasks: {{summary: [near]}}",
-            "summary: near compares texts, and writes",
+            "summary: near is an embedding model",
         ),
         (f"models: {{{SMALL}}}\ntasks: {{vote: [small]}}", "tasks must be a map that has explain"),
         (f"models: {{{SMALL}}}\nlimits: {{day: {{dollars: all}}}}", "dollars is 'all'"),

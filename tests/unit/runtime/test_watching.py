@@ -365,7 +365,7 @@ async def test_a_resource_that_is_taken_away_is_told_without_a_traceback_of_kopf
         root.setLevel(before[1])
         structlog.configure(**config)
     [line] = [json.loads(line) for line in capsys.readouterr().err.splitlines()]
-    assert (line["message"], "404" in line["reason"]) == ("Incidents are no longer watched; beginning anew", True)
+    assert (line["message"], "404" in line["reason"]) == ("Incident watch ended; restarting", True)
 
 
 def impatient() -> Any:

@@ -1,4 +1,4 @@
-"""Reading a request's body: bounded in size and in time, whether its length is told or not."""
+"""Reading a request body within size and time limits, with or without Content-Length."""
 
 from __future__ import annotations
 
@@ -10,27 +10,28 @@ from starlette.requests import ClientDisconnect, Request
 from incident_commander.gateway.alerts.load_limit import Hold
 from incident_commander.gateway.http_error import HttpRefusal
 
-_READ = 4
-"""A body of up to so many times the limit is read to its end: the alerts beyond the limit are counted. Whoever is still
-sending when the connection is closed never gets to see the answer.
+_MAX_READ_FACTOR = 4
+"""A body up to this multiple of the limit is read to the end, and the excess alerts are counted.
+
+A client that is still sending when the connection closes never sees the response.
 """
-_OF_ALERT = b'"startsAt"'
-"""Once in each alert, and never within a text, where its quotation marks would be escaped."""
-_SNS = "x-amz-sns-message-type"
+_ALERT_MARKER = b'"startsAt"'
+"""Occurs once per alert. Inside a JSON string the quotes would be escaped."""
+_SNS_HEADER = "x-amz-sns-message-type"
 
 
 @dataclass(frozen=True, slots=True)
 class Body:
-    """What was read. ``alerts``: how many there are where it was cut at the limit; None for one that is whole."""
+    """A request body. ``alerts`` is the total alert count if the body was truncated, otherwise None."""
 
     data: bytes
     alerts: int | None = None
 
 
 async def read_body(request: Request, hold: Hold, *, limit: int, seconds: float) -> Body:
-    """The body, of which ``limit`` bytes are kept.
+    """Read the body, keeping the first ``limit`` bytes.
 
-    Raises ``HttpRefusal``: 413 far too large, 408 too slow, 415 not JSON, 503 no room.
+    Raises ``HttpRefusal``: 413 if far too large, 408 if too slow, 415 if not JSON, 503 if overloaded.
     """
     try:
         async with asyncio.timeout(seconds):
@@ -42,41 +43,42 @@ async def read_body(request: Request, hold: Hold, *, limit: int, seconds: float)
 
 
 async def _read(request: Request, hold: Hold, limit: int) -> Body:
-    told = request.headers.get("content-length", "")
-    declared = int(told[:20]) if told.isascii() and told.isdigit() else 0
-    _check_type(request)
-    if declared > limit * _READ:
-        raise _too_large(limit)
-    kept: list[bytes] = []
-    size, alerts, seam = 0, 0, b""
+    content_length = request.headers.get("content-length", "")
+    declared = int(content_length[:20]) if content_length.isascii() and content_length.isdigit() else 0
+    _check_content_type(request)
+    if declared > limit * _MAX_READ_FACTOR:
+        raise _build_size_error(limit)
+    chunks: list[bytes] = []
+    size, alerts, overlap = 0, 0, b""
     async for chunk in request.stream():
-        room = limit - size
+        remaining = limit - size
         size += len(chunk)
-        if size > limit * _READ:
-            raise _too_large(limit)
-        if room > 0:
-            hold(min(len(chunk), room))
-            kept.append(chunk[:room])
-        alerts += (seam + chunk).count(_OF_ALERT)
-        seam = (seam + chunk)[1 - len(_OF_ALERT) :]
-    return Body(b"".join(kept), alerts if size > limit else None)
+        if size > limit * _MAX_READ_FACTOR:
+            raise _build_size_error(limit)
+        if remaining > 0:
+            hold(min(len(chunk), remaining))
+            chunks.append(chunk[:remaining])
+        alerts += (overlap + chunk).count(_ALERT_MARKER)
+        overlap = (overlap + chunk)[1 - len(_ALERT_MARKER) :]
+    return Body(b"".join(chunks), alerts if size > limit else None)
 
 
-def _check_type(request: Request) -> None:
+def _check_content_type(request: Request) -> None:
     media_type = request.headers.get("content-type", "").split(";", 1)[0].strip().lower()
-    # SNS calls its JSON text. A page in somebody's browser cannot set that header, nor the media type.
-    if media_type != "application/json" and not media_type.endswith("+json") and _SNS not in request.headers:
-        found = f"it is {media_type!r}" if media_type else "there is none"
-        raise HttpRefusal(415, f"Content-Type must be application/json; {found}", close=True)
+    # SNS sends JSON as text/plain. A cross-site browser request can set neither its header nor a JSON media type.
+    if media_type != "application/json" and not media_type.endswith("+json") and _SNS_HEADER not in request.headers:
+        detail = f"it is {media_type!r}" if media_type else "there is none"
+        raise HttpRefusal(415, f"Content-Type must be application/json; {detail}", close=True)
     encoding = request.headers.get("content-encoding", "identity").strip().lower()
     if encoding != "identity":
-        raise HttpRefusal(415, f"Content-Encoding {encoding!r} is not taken; send the JSON as it is", close=True)
+        raise HttpRefusal(415, f"Content-Encoding {encoding!r} is not supported; send uncompressed JSON", close=True)
 
 
-def _too_large(limit: int) -> HttpRefusal:
+def _build_size_error(limit: int) -> HttpRefusal:
     return HttpRefusal(
         413,
-        f"the body is larger than {limit * _READ} bytes; set max_alerts in Alertmanager's webhook_configs, or group by "
+        f"the body is larger than {limit * _MAX_READ_FACTOR} bytes; set max_alerts in Alertmanager's "
+        "webhook_configs, or group by "
         "more labels",
         close=True,
     )

@@ -1,4 +1,4 @@
-"""Incidents by lane, as they were last read: so that what was told before costs no request."""
+"""A cache of Incidents per lane (correlation key), so that repeated alerts cost no API request."""
 
 from __future__ import annotations
 
@@ -14,24 +14,24 @@ from incident_commander.ports import Clock, Cluster
 from incident_commander.ports.cache import TTLCache
 from incident_commander.ports.cluster import pages
 
-_FRESH = timedelta(seconds=15)
-"""How long an Incident may be gone before alerts told again are stored again, at most."""
+_MAX_AGE = timedelta(seconds=15)
+"""The longest time that a deleted Incident can keep repeated alerts from being stored again."""
 _RETENTION = timedelta(minutes=5)
 """A stale reading outlives any write based on it, because ``stored`` merges the result into it."""
-_ENDED = 4
-"""Ended Incidents kept per lane, besides those that people have; older ones are found again by their names."""
+_MAX_TERMINAL_INCIDENTS = 4
+"""Terminal Incidents cached per lane, in addition to escalated ones. Older ones are fetched by name."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What the API server said about one lane."""
+    """One lane's Incidents and the time they were listed."""
 
     at: datetime
     knowns: tuple[Known, ...]
 
 
 class IncidentCache:
-    """At most ``size`` lanes. A stale entry is never harmful: every write tests what it is based on."""
+    """A cache of up to ``size`` lanes. Stale entries are safe because every write has preconditions."""
 
     def __init__(self, cluster: Cluster, clock: Clock, size: int = 1024) -> None:
         self._cluster = cluster
@@ -39,41 +39,43 @@ class IncidentCache:
         self._readings: TTLCache[tuple[str, str], Reading] = TTLCache(clock.now, size)
 
     def get(self, lane: Lane) -> Reading | None:
-        """What is known, if it is fresh."""
+        """Return the lane's cached Incidents, or None if they are missing or stale."""
         reading = self._readings.get((lane.namespace, lane.hash))
-        if reading is None or self._clock.now() - reading.at > _fresh(lane):
+        if reading is None or self._clock.now() - reading.at > _compute_ttl(lane):
             return None
         return reading
 
     async def load(self, lane: Lane) -> Reading:
-        """Ask the API server."""
+        """List the lane's Incidents and cache them."""
         at = self._clock.now()
         listed = pages(self._cluster, INCIDENT, f"{lane.selector},{NOT_ARCHIVED}", lane.namespace)
-        knowns = tuple([known_incident(obj) async for page in listed for obj in page])
-        self._put(lane, Reading(at, _kept(knowns)))
-        return Reading(at, knowns)
+        incidents = tuple([known_incident(obj) async for page in listed for obj in page])
+        self._put(lane, Reading(at, _prune_terminal(incidents)))
+        return Reading(at, incidents)
 
     def stored(self, lane: Lane, known: Known) -> None:
-        """An Incident of the lane as the API server has just answered it."""
+        """Merge an Incident returned by a write into the lane's entry."""
         reading = self._readings.get((lane.namespace, lane.hash))
         others = [other for other in reading.knowns if other.key != known.key] if reading is not None else []
         at = self._clock.now() if reading is None or known.open else reading.at
-        self._put(lane, Reading(at, _kept([*others, known])))
+        self._put(lane, Reading(at, _prune_terminal([*others, known])))
 
     def forget(self, lane: Lane) -> None:
-        """What is known proved wrong."""
+        """Invalidate the lane's entry."""
         self._readings.discard((lane.namespace, lane.hash))
 
     def _put(self, lane: Lane, reading: Reading) -> None:
         self._readings.put((lane.namespace, lane.hash), reading, self._clock.now() + _RETENTION)
 
 
-def _fresh(lane: Lane) -> timedelta:
-    """Two thirds of the time and more, so that lanes which a flood began at once are not all read again at once."""
-    return _FRESH * (1 - sum(lane.hash.encode()) % 32 / 96)
+def _compute_ttl(lane: Lane) -> timedelta:
+    """Return the lane's TTL, jittered down by up to a third so that lanes do not all expire together."""
+    return _MAX_AGE * (1 - sum(lane.hash.encode()) % 32 / 96)
 
 
-def _kept(knowns: Sequence[Known]) -> tuple[Known, ...]:
-    lasting = tuple(known for known in knowns if known.open or known.handed_over)
-    ended = sorted((known for known in knowns if known not in lasting), key=lambda known: known.created)[-_ENDED:]
-    return (*lasting, *ended)
+def _prune_terminal(incidents: Sequence[Known]) -> tuple[Known, ...]:
+    active = tuple(incident for incident in incidents if incident.open or incident.handed_over)
+    terminal = sorted(
+        (incident for incident in incidents if incident not in active), key=lambda incident: incident.created
+    )[-_MAX_TERMINAL_INCIDENTS:]
+    return (*active, *terminal)

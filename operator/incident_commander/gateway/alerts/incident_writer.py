@@ -1,4 +1,4 @@
-"""Storing a batch of alerts of one lane: read, decide, write; again when somebody else was faster."""
+"""Storage of one lane's batch of alerts: read, decide, write, and retry on conflict."""
 
 from __future__ import annotations
 
@@ -20,15 +20,15 @@ from incident_commander.intake.known import Known, home_of, known_incident
 from incident_commander.intake.storm import StormControl
 from incident_commander.ports import Clock, Cluster, PatchType
 
-_ATTEMPTS = 10
+_MAX_ATTEMPTS = 10
 _BACKOFF_SECONDS = 0.02
 _STORM_SLOTS = 4
-_MANY = 500
+_MIN_ALERTS_FOR_THREAD = 500
 
 
 @dataclass(frozen=True, slots=True)
 class Settled:
-    """What became of an alert. ``incident`` is ``namespace/name``, or empty for none."""
+    """The outcome for one alert. ``incident`` is ``namespace/name``, or empty if there is none."""
 
     fate: Fate
     incident: str
@@ -36,9 +36,9 @@ class Settled:
 
 @dataclass(slots=True)
 class Batch:
-    """Alerts of one lane, by place, and what became of them so far.
+    """One lane's pending alerts and the outcomes so far, keyed by batch index.
 
-    ``overflow``: what is still left belongs to the storm of the namespace.
+    ``overflow`` means that the remaining alerts go to the namespace's storm Incident.
     """
 
     arrivals: dict[int, Arrival]
@@ -49,29 +49,29 @@ class Batch:
     """Whether anything was written."""
 
     def news(self, fates: Mapping[int, Fate]) -> Iterator[Arrival]:
-        """Those that a write is about, and that were not known before as they are."""
-        return (self.arrivals[place] for place, fate in fates.items() if fate is not Fate.UNCHANGED)
+        """Yield the alerts in ``fates`` that are new or changed."""
+        return (self.arrivals[index] for index, fate in fates.items() if fate is not Fate.UNCHANGED)
 
     def settle(self, fates: Mapping[int, Fate], incident: str) -> None:
-        """These are stored."""
-        for place, fate in fates.items():
-            self.settled[place] = Settled(fate, incident)
-            self.arrivals.pop(place, None)
+        """Record the outcomes of stored alerts and remove them from the pending set."""
+        for index, fate in fates.items():
+            self.settled[index] = Settled(fate, incident)
+            self.arrivals.pop(index, None)
 
 
 @dataclass(slots=True)
-class _State:
-    """What one commit remembers from attempt to attempt."""
+class _CommitState:
+    """State carried between the attempts of one commit."""
 
     admitted: bool | None
-    """Whether storm control lets it write about new alerts; None while it was not asked."""
+    """Whether storm control admitted the new alerts, or None if it has not been consulted."""
     by_name: list[Known] = field(default_factory=list)
     creating: str = ""
     """Name of the Incident that the last attempt was about to create, or empty."""
 
 
 class Committer:
-    """Writes Incidents. One batch of a lane at a time (``lanes.Lanes`` sees to it); other replicas may interfere."""
+    """The writer of Incidents. ``Lanes`` serialises each lane's batches, but other replicas can cause conflicts."""
 
     def __init__(
         self,
@@ -82,21 +82,21 @@ class Committer:
         metrics: GatewayMetrics,
         present: Callable[[Lane], Awaitable[Lane]],
     ) -> None:
-        """``present``: the lane with its target as it is now."""
+        """Create the writer. ``present`` refreshes a lane's target UID and revision."""
         self._cluster = cluster
         self._clock = clock
         self._storms = storms
         self._slots = slots
-        # Apart from the others, so that what is counted in a storm does not wait behind what is looked for.
+        # A separate pool, so that storm writes do not queue behind target lookups.
         self._storm_slots = asyncio.Semaphore(_STORM_SLOTS)
         self._metrics = metrics
-        self._present = present
+        self._refresh_lane = present
         self._incidents = IncidentCache(cluster, clock)
 
     async def commit(self, lane: Lane, batch: Batch) -> None:
-        """Store the batch. Raises a ``ClusterError``; what was stored before it is in ``batch.settled``."""
-        state = _State(admitted=True if lane.storm else None)
-        for attempt in range(_ATTEMPTS):
+        """Store the batch. After a ``ClusterError``, ``batch.settled`` lists the alerts already stored."""
+        state = _CommitState(admitted=True if lane.storm else None)
+        for attempt in range(_MAX_ATTEMPTS):
             if attempt:
                 self._metrics.conflicts.inc()
                 self._incidents.forget(lane)
@@ -106,16 +106,16 @@ class Committer:
                     await self._attempt(lane, batch, state)
                 return
             except errors.AlreadyExists:
-                # Its labels may have been changed: then only its name finds it.
-                state.by_name += await self._named(lane, state.creating)
+                # The Incident's labels may have been edited, so fetch it by name.
+                state.by_name += await self._get_by_name(lane, state.creating)
             except errors.Conflict:
                 continue
             except errors.NotFound:
                 if state.creating:
                     raise
-        raise errors.Conflict(f"Incidents of {lane.namespace} changed {_ATTEMPTS} times while alerts were to join them")
+        raise errors.Conflict(f"could not add alerts to Incidents in {lane.namespace}: {_MAX_ATTEMPTS} write conflicts")
 
-    async def _attempt(self, lane: Lane, batch: Batch, state: _State) -> None:
+    async def _attempt(self, lane: Lane, batch: Batch, state: _CommitState) -> None:
         state.creating = ""
         reading = self._incidents.get(lane)
         fresh = reading is None
@@ -126,14 +126,14 @@ class Committer:
             reading = await self._incidents.load(lane)
         decision = await self._decide(reading, lane, batch, state)
         if decision.create is not None:
-            # Never create on what may be stale: the target may be another object by now, and another replica may have
-            # made the Incident already.
-            lane = await self._present(lane)
+            # Never create from cached data: the target may have been recreated, or another replica may have created the
+            # Incident.
+            lane = await self._refresh_lane(lane)
             if not fresh:
                 reading = await self._incidents.load(lane)
             decision = await self._decide(reading, lane, batch, state)
-        for place, (fate, incident) in decision.settled.items():
-            batch.settle({place: fate}, incident)
+        for index, (fate, incident) in decision.settled.items():
+            batch.settle({index: fate}, incident)
         home = home_of(reading.knowns, lane.hash)
         for patch in decision.patches:
             await self._patch(lane, patch, batch, home)
@@ -145,20 +145,20 @@ class Committer:
         else:
             batch.overflow = True
 
-    async def _decide(self, reading: Reading, lane: Lane, batch: Batch, state: _State) -> Decision:
-        """Storm control is asked once per commit, and only when there is something new to write."""
-        newest = self._incidents.get(Lane.of_storm(lane.namespace)) if not lane.storm else None
-        found = [*state.by_name, *reading.knowns, *(newest.knowns if newest is not None else ())]
-        knowns = list({known.key: known for known in found}.values())
-        decision = await _decided(lane, knowns, batch, take_new=state.admitted is not False)
-        if decision.extends_ended and (current := await self._present(lane)).revision != lane.revision:
+    async def _decide(self, reading: Reading, lane: Lane, batch: Batch, state: _CommitState) -> Decision:
+        """Decide the writes. Consult storm control at most once per commit, and only for new alerts."""
+        storm = self._incidents.get(Lane.of_storm(lane.namespace)) if not lane.storm else None
+        candidates = [*state.by_name, *reading.knowns, *(storm.knowns if storm is not None else ())]
+        incidents = list({known.key: known for known in candidates}.values())
+        decision = await _run_decide(lane, incidents, batch, take_new=state.admitted is not False)
+        if decision.extends_ended and (current := await self._refresh_lane(lane)).revision != lane.revision:
             lane = current
-            decision = await _decided(lane, knowns, batch, take_new=state.admitted is not False)
+            decision = await _run_decide(lane, incidents, batch, take_new=state.admitted is not False)
         if state.admitted is None and (decision.create is not None or decision.joins):
             admits = self._storms.admits_incident if decision.create is not None else self._storms.admits_join
             state.admitted = admits(lane.namespace, self._clock.now())
             if not state.admitted:
-                decision = await _decided(lane, knowns, batch, take_new=False)
+                decision = await _run_decide(lane, incidents, batch, take_new=False)
         return decision
 
     async def _patch(self, lane: Lane, patch: Patch, batch: Batch, home: Known | None) -> None:
@@ -187,15 +187,15 @@ class Committer:
         batch.truncated.clear()
         self._incidents.stored(lane, known)
 
-    async def _named(self, lane: Lane, name: str) -> list[Known]:
-        """The Incident of that name, whatever its labels say now."""
+    async def _get_by_name(self, lane: Lane, name: str) -> list[Known]:
+        """Get an Incident by name, regardless of its labels. Return an empty list if it is missing."""
         try:
             return [known_incident(await self._cluster.get(INCIDENT, lane.namespace, name))]
         except errors.NotFound:
             return []
 
 
-async def _decided(lane: Lane, knowns: Sequence[Known], batch: Batch, *, take_new: bool) -> Decision:
-    """See ``decide``. About many it is done in a thread: others are answered meanwhile."""
-    ask = partial(decide, lane, knowns, batch.arrivals, batch.truncated, take_new=take_new)
-    return ask() if len(batch.arrivals) < _MANY else await asyncio.to_thread(ask)
+async def _run_decide(lane: Lane, incidents: Sequence[Known], batch: Batch, *, take_new: bool) -> Decision:
+    """Call ``decide``, in a thread for a large batch so that other requests are not blocked."""
+    run = partial(decide, lane, incidents, batch.arrivals, batch.truncated, take_new=take_new)
+    return run() if len(batch.arrivals) < _MIN_ALERTS_FOR_THREAD else await asyncio.to_thread(run)

@@ -1,4 +1,4 @@
-"""From a notification to stored alerts: where each belongs, who may put it there, and what became of it."""
+"""Routing, authorisation and storage of a notification's alerts."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ from incident_commander.intake.storm import StormControl
 from incident_commander.intake.target import Candidates, about
 from incident_commander.ports import Clock, Cluster
 
-_LOOKUPS_AT_A_TIME = 32
-_READ_AT_A_TIME = 256
+_LOOKUP_BATCH_SIZE = 32
+_PARSE_BATCH_SIZE = 256
 
 
 @dataclass(frozen=True, slots=True)
 class Receipt:
-    """What became of each alert of a notification, in its order; ``left`` are part of no Incident."""
+    """The outcome for each alert of a notification, in order. ``left`` lists the ignored alerts."""
 
     alerts: Sequence[tuple[Alert, Settled]]
     truncated: int
@@ -41,8 +41,8 @@ class Receipt:
 
 
 @dataclass(slots=True)
-class _Share:
-    """What one lane gets of a notification; ``places`` are places in it."""
+class _LanePart:
+    """One lane's part of a notification. ``places`` are indexes into its alerts."""
 
     places: list[int] = field(default_factory=list)
     truncated: dict[str, int] = field(default_factory=dict)
@@ -70,44 +70,46 @@ class Receiver:
         self._lanes = Lanes(committer.commit, clock, metrics)
 
     async def receive(self, notification: Notification, user: User | None = None, client: str = "") -> Receipt:
-        """Store a notification, which ``client`` sent.
+        """Store a notification sent from the address ``client``.
 
-        Raises ``HttpRefusal`` (403, nothing stored) when the user may not create Incidents where one of the alerts
-        belongs, and a ``ClusterError`` when some could not be stored; sending all of it again is then right, and
-        changes nothing for those that were.
+        Raises ``HttpRefusal`` (403) and stores nothing if the user may not create Incidents in any one alert's
+        namespace. Raises ``ClusterError`` if some alerts were not stored; resending the whole notification is
+        idempotent.
         """
-        why = [(alert, left(alert, self._cluster_labels)) for alert in notification.alerts]
-        ours = [alert for alert, reason in why if reason is None]
-        arrivals = [Arrival(alert, notification.group_key, client) for alert in ours]
-        named = await _named(ours)
-        await self._check(user, await self._homes(named))
+        classified = [(alert, left(alert, self._cluster_labels)) for alert in notification.alerts]
+        accepted = [alert for alert, reason in classified if reason is None]
+        arrivals = [Arrival(alert, notification.group_key, client) for alert in accepted]
+        candidates = await _extract_candidates(accepted)
+        await self._authorize(user, await self._resolve_namespaces(candidates))
         truncated = {notification.group_key: notification.truncated} if notification.truncated else {}
-        shares = await self._shares(arrivals, named, truncated)
-        await self._check(user, {lane.namespace for lane in shares})
-        settled = await self._store(arrivals, named, shares)
-        done = settled.values()
-        for fate, count in Counter(one.fate.value for one in done).items():
+        parts = await self._group_by_lane(arrivals, candidates, truncated)
+        await self._authorize(user, {lane.namespace for lane in parts})
+        settled = await self._store(arrivals, candidates, parts)
+        outcomes = settled.values()
+        for fate, count in Counter(outcome.fate.value for outcome in outcomes).items():
             self._metrics.alerts.labels(fate).inc(count)
-        leaving = [(alert, reason) for alert, reason in why if reason is not None]
-        self._leave(leaving, notification.unreadable)
-        request_log.received(ours, [one.fate for one in done], [one.incident for one in done])
+        ignored = [(alert, reason) for alert, reason in classified if reason is not None]
+        self._record_ignored(ignored, notification.unreadable)
+        request_log.received(
+            accepted, [outcome.fate for outcome in outcomes], [outcome.incident for outcome in outcomes]
+        )
         self._metrics.truncated.inc(notification.truncated)
-        for field_ in (name for alert in ours for name in skewed_fields(alert)):
+        for field_ in (name for alert in accepted for name in skewed_fields(alert)):
             self._metrics.skewed.labels(field_).inc()
-        done_with = [(alert, settled[place]) for place, alert in enumerate(ours)]
-        return Receipt(done_with, notification.truncated, leaving, notification.unreadable)
+        results = [(alert, settled[index]) for index, alert in enumerate(accepted)]
+        return Receipt(results, notification.truncated, ignored, notification.unreadable)
 
-    def _leave(self, alerts: Sequence[tuple[Alert, Left]], unreadable: int) -> None:
+    def _record_ignored(self, alerts: Sequence[tuple[Alert, Left]], unreadable: int) -> None:
         for reason, count in Counter(reason.value for _, reason in alerts).items():
             self._metrics.left.labels(reason).inc(count)
         self._metrics.left.labels(Left.UNREADABLE.value).inc(unreadable)
         request_log.left(alerts, unreadable)
 
-    async def _homes(self, named: Sequence[Candidates]) -> set[str]:
-        different = {(one.namespace, bool(one.refs)): one for one in named}
-        return {await self._targets.home(one) for one in different.values()}
+    async def _resolve_namespaces(self, candidates: Sequence[Candidates]) -> set[str]:
+        distinct = {(candidate.namespace, bool(candidate.refs)): candidate for candidate in candidates}
+        return {await self._targets.home(candidate) for candidate in distinct.values()}
 
-    async def _check(self, user: User | None, namespaces: set[str]) -> None:
+    async def _authorize(self, user: User | None, namespaces: set[str]) -> None:
         if user is None or self._reviewer is None:
             return
         for namespace in sorted(namespaces):
@@ -118,81 +120,81 @@ class Receiver:
                     "a Role that allows this. None of these alerts was stored",
                 )
 
-    async def _shares(
-        self, arrivals: Sequence[Arrival], named: Sequence[Candidates], truncated: Mapping[str, int]
-    ) -> dict[Lane, _Share]:
-        """By lane. What Alertmanager left out is counted where the first alert belongs."""
-        lanes = await self._lanes_of(arrivals, named)
-        shares: dict[Lane, _Share] = {}
-        for place, lane in enumerate(lanes):
-            shares.setdefault(lane, _Share()).places.append(place)
+    async def _group_by_lane(
+        self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates], truncated: Mapping[str, int]
+    ) -> dict[Lane, _LanePart]:
+        """Group alerts by lane. Alerts truncated by Alertmanager are counted in the first alert's lane."""
+        lanes = await self._resolve_lanes(arrivals, candidates)
+        parts: dict[Lane, _LanePart] = {}
+        for index, lane in enumerate(lanes):
+            parts.setdefault(lane, _LanePart()).places.append(index)
         if lanes:
-            shares[lanes[0]].truncated.update(truncated)
-        return shares
+            parts[lanes[0]].truncated.update(truncated)
+        return parts
 
-    async def _lanes_of(self, arrivals: Sequence[Arrival], named: Sequence[Candidates]) -> list[Lane]:
-        """In order, some at a time: of the same target only the first has to be looked for."""
+    async def _resolve_lanes(self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates]) -> list[Lane]:
+        """Resolve each alert's lane in batches, so that later alerts reuse earlier lookups."""
         lanes: list[Lane] = []
-        for start in range(0, len(arrivals), _LOOKUPS_AT_A_TIME):
-            places = range(start, min(start + _LOOKUPS_AT_A_TIME, len(arrivals)))
-            known = {place: self._targets.known_lane(named[place]) for place in places}
-            missing = [place for place in places if known[place] is None]
-            looks = (self._targets.lane(named[place], arrivals[place].alert.labels) for place in missing)
-            found = dict(zip(missing, await asyncio.gather(*looks), strict=True)) if missing else {}
-            lanes += [known[place] or found[place] for place in places]
+        for start in range(0, len(arrivals), _LOOKUP_BATCH_SIZE):
+            indexes = range(start, min(start + _LOOKUP_BATCH_SIZE, len(arrivals)))
+            cached = {index: self._targets.known_lane(candidates[index]) for index in indexes}
+            missing = [index for index in indexes if cached[index] is None]
+            lookups = (self._targets.lane(candidates[index], arrivals[index].alert.labels) for index in missing)
+            resolved = dict(zip(missing, await asyncio.gather(*lookups), strict=True)) if missing else {}
+            lanes += [cached[index] or resolved[index] for index in indexes]
         return lanes
 
     async def _store(
-        self, arrivals: Sequence[Arrival], named: Sequence[Candidates], shares: Mapping[Lane, _Share]
+        self, arrivals: Sequence[Arrival], candidates: Sequence[Candidates], parts: Mapping[Lane, _LanePart]
     ) -> dict[int, Settled]:
         settled: dict[int, Settled] = {}
-        for lane, share, outcome in await self._submit(arrivals, shares):
+        for lane, part, outcome in await self._submit(arrivals, parts):
             if isinstance(outcome, (errors.NotFound, errors.Forbidden)):
-                outcome = await self._elsewhere(arrivals, named, lane, share, outcome)
-            if isinstance(outcome, BaseException):
-                raise outcome
-            settled.update(zip(share.places, outcome, strict=True))
-        return settled
-
-    async def _elsewhere(
-        self,
-        arrivals: Sequence[Arrival],
-        named: Sequence[Candidates],
-        lane: Lane,
-        share: _Share,
-        refusal: errors.ClusterError,
-    ) -> list[Settled]:
-        """The namespace is gone, or going: then this belongs to the operator's. Else the right is missing."""
-        self._targets.forget_namespace(lane.namespace)
-        mine = [arrivals[place] for place in share.places]
-        shares = await self._shares(mine, [named[place] for place in share.places], share.truncated)
-        if lane in shares:
-            raise refusal
-        settled: dict[int, Settled] = {}
-        for _, part, outcome in await self._submit(mine, shares):
+                outcome = await self._retry_in_operator_namespace(arrivals, candidates, lane, part, outcome)
             if isinstance(outcome, BaseException):
                 raise outcome
             settled.update(zip(part.places, outcome, strict=True))
-        return [settled[place] for place in range(len(mine))]
+        return settled
+
+    async def _retry_in_operator_namespace(
+        self,
+        arrivals: Sequence[Arrival],
+        candidates: Sequence[Candidates],
+        lane: Lane,
+        share: _LanePart,
+        refusal: errors.ClusterError,
+    ) -> list[Settled]:
+        """Retry in the operator's namespace if the lane's is deleted or terminating. Otherwise raise ``refusal``."""
+        self._targets.forget_namespace(lane.namespace)
+        retried = [arrivals[index] for index in share.places]
+        parts = await self._group_by_lane(retried, [candidates[index] for index in share.places], share.truncated)
+        if lane in parts:
+            raise refusal
+        settled: dict[int, Settled] = {}
+        for _, part, outcome in await self._submit(retried, parts):
+            if isinstance(outcome, BaseException):
+                raise outcome
+            settled.update(zip(part.places, outcome, strict=True))
+        return [settled[index] for index in range(len(retried))]
 
     async def _submit(
-        self, arrivals: Sequence[Arrival], shares: Mapping[Lane, _Share]
-    ) -> list[tuple[Lane, _Share, list[Settled] | BaseException]]:
+        self, arrivals: Sequence[Arrival], parts: Mapping[Lane, _LanePart]
+    ) -> list[tuple[Lane, _LanePart, list[Settled] | BaseException]]:
         outcomes = await asyncio.gather(
             *(
-                self._lanes.submit(lane, [arrivals[place] for place in share.places], share.truncated)
-                for lane, share in shares.items()
+                self._lanes.submit(lane, [arrivals[index] for index in part.places], part.truncated)
+                for lane, part in parts.items()
             ),
             return_exceptions=True,
         )
-        return [(*one, outcome) for one, outcome in zip(shares.items(), outcomes, strict=True)]
+        return [(*item, outcome) for item, outcome in zip(parts.items(), outcomes, strict=True)]
 
 
-async def _named(alerts: Sequence[Alert]) -> list[Candidates]:
-    """What each is about. Of thousands some at a time: others are answered in between."""
-    found: list[Candidates] = []
-    for start in range(0, len(alerts), _READ_AT_A_TIME):
+async def _extract_candidates(alerts: Sequence[Alert]) -> list[Candidates]:
+    """Return each alert's candidate targets, yielding to the event loop between batches."""
+    candidates: list[Candidates] = []
+    for start in range(0, len(alerts), _PARSE_BATCH_SIZE):
         if start:
             await asyncio.sleep(0)
-        found += map(about, alerts[start : start + _READ_AT_A_TIME])
-    return found
+        candidates += map(about, alerts[start : start + _PARSE_BATCH_SIZE])
+    return candidates

@@ -1,5 +1,7 @@
-"""What the gateway logs, so that "where is my alert?" has an answer: a line per write, per request that writes nothing
-(debug), and per refusal, of which a flood is bounded. Never a token, nor anything of an alert but its name.
+"""Gateway logs that let an operator trace an alert.
+
+There is one line per write, per request that changes nothing (debug), and per rejection (rate limited). Tokens are
+never logged, and alerts only by name and fingerprint.
 """
 
 from __future__ import annotations
@@ -20,11 +22,11 @@ from incident_commander.intake.storm import TokenBucket
 from incident_commander.ports import Clock
 
 STEP = "Intake"
-_NAMED = 5
-"""Alerts named in a line; how many there were, the line's ``fates`` say."""
-_NAME = 128
+_MAX_LOGGED_ITEMS = 5
+"""The most alerts named in one line. The ``fates`` field has the full counts."""
+_MAX_NAME_LENGTH = 128
 _BURST, _PER_SECOND = 10, 0.2
-"""Lines about refusals, for each HTTP status."""
+"""The rate limit for rejection logs, per HTTP status."""
 _UNWRITTEN = frozenset({Fate.UNCHANGED, Fate.ALREADY_OVER})
 _EVENTS = {
     Fate.JOINED: "Alerts joined the Incident",
@@ -32,92 +34,101 @@ _EVENTS = {
     Fate.UPDATED: "Alerts of the Incident fire again",
     Fate.RESOLVED: "Alerts of the Incident resolved",
 }
-"""By the weightiest of the fates, heaviest first."""
-_STORM = "Alert storm: one Incident stands for all further alerts of its namespace"
+"""Log messages by outcome, most significant first."""
+_STORM = "Alert storm: one Incident collects all further alerts of the namespace"
 _log = structlog.get_logger("incident_commander.gateway.logbook")
 
 
 def created(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> None:
-    """An Incident (``namespace/name``) was stored."""
-    told = _told(incident, lane, news, fates)
+    """Log the creation of an Incident (``namespace/name``)."""
+    context = _build_context(incident, lane, news, fates)
     if lane.storm:
-        _log.warning(_STORM, **told)
+        _log.warning(_STORM, **context)
     else:
-        _log.info("Incident created", **told)
+        _log.info("Incident created", **context)
 
 
 def written(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> None:
-    """Alerts were written into an Incident that was stored before."""
-    event = next((event for fate, event in _EVENTS.items() if fate in fates), "Alerts were left out by Alertmanager")
-    _log.info(event, **_told(incident, lane, news, fates))
+    """Log that alerts were written to an existing Incident."""
+    event = next((event for fate, event in _EVENTS.items() if fate in fates), "Alerts were truncated by Alertmanager")
+    _log.info(event, **_build_context(incident, lane, news, fates))
 
 
 def received(alerts: Iterable[Alert], fates: Collection[Fate], incidents: Collection[str]) -> None:
-    """A notification is stored. Said where no write has said it."""
+    """Log a notification that caused no write."""
     if fates and _UNWRITTEN.issuperset(fates):
-        known = sorted(set(incidents) - {""})[:_NAMED]
-        _log.debug("Alerts changed nothing", step=STEP, incidents=known, fates=_counts(fates), alerts=_names(alerts))
+        known = sorted(set(incidents) - {""})[:_MAX_LOGGED_ITEMS]
+        _log.debug(
+            "Alerts changed nothing",
+            step=STEP,
+            incidents=known,
+            fates=_count_fates(fates),
+            alerts=_format_alerts(alerts),
+        )
 
 
 def left(alerts: Sequence[tuple[Alert, Left]], unreadable: int) -> None:
-    """Alerts that are part of no Incident. Signals come for ever, and are told at level debug."""
+    """Log ignored alerts. Meta-alerts such as Watchdog always fire, so they are logged at debug level."""
     by_reason: dict[Left, list[Alert]] = {}
     for alert, reason in alerts:
         by_reason.setdefault(reason, []).append(alert)
-    for reason, some in by_reason.items():
-        tell = _log.debug if reason is Left.SIGNAL else _log.info
-        tell("Alerts were left", step=STEP, reason=reason.value, count=len(some), alerts=_names(some))
+    for reason, group in by_reason.items():
+        log = _log.debug if reason is Left.SIGNAL else _log.info
+        log("Alerts were ignored", step=STEP, reason=reason.value, count=len(group), alerts=_format_alerts(group))
     if unreadable:
-        _log.warning("Alerts were left", step=STEP, reason=Left.UNREADABLE.value, count=unreadable)
+        _log.warning("Alerts were ignored", step=STEP, reason=Left.UNREADABLE.value, count=unreadable)
 
 
 class RefusalLog:
-    """Requests that were not answered with 200."""
+    """A rate-limited log of rejected requests."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._buckets: dict[int, TokenBucket] = {}
-        self._left_out: Counter[int] = Counter()
+        self._suppressed: Counter[int] = Counter()
 
     def refused(self, refusal: HttpRefusal, client: str, request: str = "", alerts: Iterable[Alert] = ()) -> None:
-        """A warning with status and reason; ``client`` is an address, ``request`` method and path where unusual.
+        """Log a rejection. ``client`` is an address; ``request`` is the method and path, if unusual.
 
-        ``left_out``: refusals of that status since the line before, for which there was none.
+        The ``left_out`` field counts the lines suppressed for this status since the previous one.
         """
         status, now = refusal.status, self._clock.now()
         bucket = self._buckets.setdefault(status, TokenBucket(_BURST, _PER_SECOND, now))
         if not bucket.take(now):
-            self._left_out[status] += 1
+            self._suppressed[status] += 1
             return
-        told: dict[str, Any] = {"request": request, "alerts": _names(alerts)}
-        told["left_out"] = self._left_out.pop(status, 0)
+        context: dict[str, Any] = {"request": request, "alerts": _format_alerts(alerts)}
+        context["left_out"] = self._suppressed.pop(status, 0)
         _log.warning(
             "Alerts were not stored" if status >= HTTPStatus.INTERNAL_SERVER_ERROR else "Alerts were refused",
             step=STEP,
             status=status,
             reason=str(refusal),
             client=client,
-            **{name: value for name, value in told.items() if value},
+            **{name: value for name, value in context.items() if value},
         )
 
 
-def _told(incident: str, lane: Lane, news: Iterable[Arrival], fates: Collection[Fate]) -> dict[str, Any]:
+def _build_context(incident: str, lane: Lane, changed: Iterable[Arrival], fates: Collection[Fate]) -> dict[str, Any]:
     target = str(lane.target) if lane.target is not None else "none"
-    arrivals = list(news)
+    arrivals = list(changed)
     return {
         "incident": incident,
         "step": STEP,
         "target": target,
-        "fates": _counts(fates),
-        "alerts": _names(arrival.alert for arrival in arrivals),
-        "clients": sorted({arrival.client for arrival in arrivals if arrival.client})[:_NAMED],
+        "fates": _count_fates(fates),
+        "alerts": _format_alerts(arrival.alert for arrival in arrivals),
+        "clients": sorted({arrival.client for arrival in arrivals if arrival.client})[:_MAX_LOGGED_ITEMS],
     }
 
 
-def _counts(fates: Iterable[Fate]) -> dict[str, int]:
+def _count_fates(fates: Iterable[Fate]) -> dict[str, int]:
     return {fate.value: count for fate, count in Counter(fates).items()}
 
 
-def _names(alerts: Iterable[Alert]) -> list[str]:
-    """Name and fingerprint of the first ones."""
-    return [f"{alert.name[:_NAME]} {alert.fingerprint}" for alert, _ in zip(alerts, range(_NAMED), strict=False)]
+def _format_alerts(alerts: Iterable[Alert]) -> list[str]:
+    """Return the name and fingerprint of the first few alerts."""
+    return [
+        f"{alert.name[:_MAX_NAME_LENGTH]} {alert.fingerprint}"
+        for alert, _ in zip(alerts, range(_MAX_LOGGED_ITEMS), strict=False)
+    ]

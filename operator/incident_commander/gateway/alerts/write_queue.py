@@ -1,4 +1,4 @@
-"""Group commit: alerts of one lane that arrive while a write is in flight, or in the moment before it, share it."""
+"""Group commit: alerts of one lane that arrive close together share one write."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ from incident_commander.ports import Clock
 
 _log = structlog.get_logger("incident_commander.gateway.lanes")
 
-_PACE = timedelta(seconds=0.25)
-"""For how long a write to an Incident waits for company. The first alert never waits. Groups of Alertmanager whose
-alerts began with the same evaluation have their timers in step, so that what they tell later comes within
-milliseconds; and a flood becomes four writes a second, each of which costs the API server some 20 ms, and goes to all
-who watch.
+_BATCH_DELAY = timedelta(seconds=0.25)
+"""How long an update waits for more alerts. A lane's first alert never waits.
+
+Alertmanager groups that started in the same evaluation send their updates within milliseconds of each other. Batching
+also limits a flood to four writes a second; each costs the API server about 20 ms and reaches every watcher.
 """
-_PASSING_ON = timedelta(seconds=0.1)
-"""The same, for a lane whose last alerts belonged to a storm: what it passes on waits there for company, too."""
-_KNOWN = timedelta(minutes=30)
-_REMEMBERED = 4096
+_OVERFLOW_BATCH_DELAY = timedelta(seconds=0.1)
+"""The shorter delay for a lane that overflows into the storm lane, which batches again."""
+_LANE_RETENTION = timedelta(minutes=30)
+_MAX_TRACKED_LANES = 4096
 
 Commit = Callable[[Lane, Batch], Awaitable[None]]
 
@@ -41,28 +41,28 @@ class _Submission:
 
 
 class Lanes:
-    """One writer per lane, for as long as there is something to write."""
+    """Write queues, with one writer task for each lane that has pending alerts."""
 
     def __init__(self, commit: Commit, clock: Clock, metrics: GatewayMetrics) -> None:
         self._commit = commit
         self._clock = clock
         self._metrics = metrics
-        self._written: OrderedDict[tuple[str, str], datetime] = OrderedDict()
-        """When each lane was last written to, oldest first: its next alerts are news of an Incident that is open."""
-        self._passing_on: set[tuple[str, str]] = set()
-        """Those of them whose last alerts went on to the storm of their namespace."""
+        self._last_write: OrderedDict[tuple[str, str], datetime] = OrderedDict()
+        """Each lane's last write time, oldest first. Further alerts of these lanes are batched."""
+        self._overflowing: set[tuple[str, str]] = set()
+        """The lanes whose last batch overflowed into the namespace's storm lane."""
         self._waiting: dict[tuple[str, str], list[_Submission]] = {}
         self._writers: set[asyncio.Task[None]] = set()
 
     def submit(
         self, lane: Lane, arrivals: Sequence[Arrival], truncated: Mapping[str, int]
     ) -> asyncio.Future[list[Settled]]:
-        """Done when all of these are stored, in order; or with the ``ClusterError`` that prevented it.
+        """Queue alerts and return a future of their outcomes, in order, or of a ``ClusterError``.
 
-        Cancelling it does not stop the write.
+        Cancelling the future does not stop the write.
         """
         stored: asyncio.Future[list[Settled]] = asyncio.get_running_loop().create_future()
-        stored.add_done_callback(_retrieved)
+        stored.add_done_callback(_consume_exception)
         submission = _Submission(arrivals, truncated, stored)
         key = (lane.namespace, lane.hash)
         if key in self._waiting:
@@ -71,84 +71,90 @@ class Lanes:
             self._waiting[key] = [submission]
             writer = asyncio.create_task(self._write(lane, key))
             self._writers.add(writer)
-            writer.add_done_callback(self._ended)
+            writer.add_done_callback(self._on_writer_done)
         return stored
 
     async def _write(self, lane: Lane, key: tuple[str, str]) -> None:
         try:
             while self._waiting[key]:
-                await self._pace(key)
+                await self._wait_for_batch(key)
                 waiting, self._waiting[key] = self._waiting[key], []
                 batch = await self._store(lane, waiting)
-                if batch.overflow and key in self._written:
-                    self._passing_on.add(key)
+                if batch.overflow and key in self._last_write:
+                    self._overflowing.add(key)
                 else:
-                    self._passing_on.discard(key)
+                    self._overflowing.discard(key)
                 if batch.written:
-                    self._written[key] = self._clock.now()
-                    self._written.move_to_end(key)
+                    self._last_write[key] = self._clock.now()
+                    self._last_write.move_to_end(key)
         finally:
-            _give_up(self._waiting.pop(key))
+            _fail_pending(self._waiting.pop(key))
 
-    async def _pace(self, key: tuple[str, str]) -> None:
+    async def _wait_for_batch(self, key: tuple[str, str]) -> None:
         now = self._clock.now()
-        while self._written and (len(self._written) > _REMEMBERED or now - next(iter(self._written.values())) > _KNOWN):
-            self._passing_on.discard(self._written.popitem(last=False)[0])
-        if key in self._written:
-            await self._clock.sleep((_PASSING_ON if key in self._passing_on else _PACE).total_seconds())
+        while self._last_write and (
+            len(self._last_write) > _MAX_TRACKED_LANES or now - next(iter(self._last_write.values())) > _LANE_RETENTION
+        ):
+            self._overflowing.discard(self._last_write.popitem(last=False)[0])
+        if key in self._last_write:
+            await self._clock.sleep(
+                (_OVERFLOW_BATCH_DELAY if key in self._overflowing else _BATCH_DELAY).total_seconds()
+            )
 
     async def _store(self, lane: Lane, submissions: Sequence[_Submission]) -> Batch:
-        """Commit; what does not belong into the lane's own Incident goes on without holding up the lane."""
-        batch = _merged(submissions)
+        """Commit the submissions. Forward any overflow to the storm lane without blocking this one."""
+        batch = _merge_submissions(submissions)
         self._metrics.commit_alerts.observe(len(batch.arrivals))
-        handed_over = False
+        forwarded = False
         try:
             with self._metrics.commit_seconds.time():
                 await self._commit(lane, batch)
             if batch.overflow:
-                self._overflow(lane, submissions, batch)
-                handed_over = True
+                self._forward_overflow(lane, submissions, batch)
+                forwarded = True
             else:
-                self._answer(submissions, batch, None)
+                self._resolve_submissions(submissions, batch, None)
         except ClusterError as error:
-            self._answer(submissions, batch, error)
+            self._resolve_submissions(submissions, batch, error)
         finally:
-            if not handed_over:
-                _give_up(submissions)
+            if not forwarded:
+                _fail_pending(submissions)
         return batch
 
-    def _overflow(self, lane: Lane, submissions: Sequence[_Submission], batch: Batch) -> None:
-        places = list(batch.arrivals)
-        self._metrics.storm_alerts.inc(len(places))
+    def _forward_overflow(self, lane: Lane, submissions: Sequence[_Submission], batch: Batch) -> None:
+        indexes = list(batch.arrivals)
+        self._metrics.storm_alerts.inc(len(indexes))
 
         def answer(stored: asyncio.Future[list[Settled]]) -> None:
             if (error := stored.exception()) is None:
-                batch.settled.update(zip(places, stored.result(), strict=True))
-            self._answer(submissions, batch, error)
+                batch.settled.update(zip(indexes, stored.result(), strict=True))
+            self._resolve_submissions(submissions, batch, error)
 
-        left = [batch.arrivals[place] for place in places]
-        self.submit(Lane.of_storm(lane.namespace), left, batch.truncated).add_done_callback(answer)
+        remaining = [batch.arrivals[index] for index in indexes]
+        self.submit(Lane.of_storm(lane.namespace), remaining, batch.truncated).add_done_callback(answer)
 
-    def _ended(self, writer: asyncio.Task[None]) -> None:
+    def _on_writer_done(self, writer: asyncio.Task[None]) -> None:
         self._writers.discard(writer)
         if not writer.cancelled() and (defect := writer.exception()) is not None:
-            _log.error("Writer of alerts failed", exc_info=defect)
+            _log.error("Alert writer failed", exc_info=defect)
 
-    def _answer(self, submissions: Sequence[_Submission], batch: Batch, error: BaseException | None) -> None:
+    def _resolve_submissions(
+        self, submissions: Sequence[_Submission], batch: Batch, error: BaseException | None
+    ) -> None:
         self._metrics.commits.labels("stored" if error is None else "failed").inc()
-        place = 0
+        offset = 0
         for submission in submissions:
-            places = range(place, place + len(submission.arrivals))
-            place += len(submission.arrivals)
+            indexes = range(offset, offset + len(submission.arrivals))
+            offset += len(submission.arrivals)
             if submission.stored.done():
                 continue
-            if error is not None and not (all(p in batch.settled for p in places) and not submission.truncated):
+            if error is not None and not (all(p in batch.settled for p in indexes) and not submission.truncated):
                 submission.stored.set_exception(error)
             else:
-                submission.stored.set_result([batch.settled[p] for p in places])
+                submission.stored.set_result([batch.settled[p] for p in indexes])
 
 
-def _merged(submissions: Sequence[_Submission]) -> Batch:
+def _merge_submissions(submissions: Sequence[_Submission]) -> Batch:
     arrivals = [arrival for submission in submissions for arrival in submission.arrivals]
     truncated: dict[str, int] = {}
     for submission in submissions:
@@ -157,13 +163,13 @@ def _merged(submissions: Sequence[_Submission]) -> Batch:
     return Batch(dict(enumerate(arrivals)), truncated)
 
 
-def _give_up(submissions: Sequence[_Submission]) -> None:
-    """Nobody waits for ever: a writer that was cancelled, or has a defect, lets go of those who wait."""
+def _fail_pending(submissions: Sequence[_Submission]) -> None:
+    """Fail unfinished submissions, so that requests do not hang after a writer is cancelled or crashes."""
     for submission in submissions:
         if not submission.stored.done():
-            submission.stored.set_exception(Unavailable("the alerts' writer has ended before they were stored"))
+            submission.stored.set_exception(Unavailable("the alert writer stopped before the alerts were stored"))
 
 
-def _retrieved(stored: asyncio.Future[list[Settled]]) -> None:
+def _consume_exception(stored: asyncio.Future[list[Settled]]) -> None:
     if not stored.cancelled():
         stored.exception()

@@ -78,7 +78,7 @@ async def test_a_sink_that_fails_is_told_at_once_with_the_reason(worked_before: 
 @pytest.mark.parametrize(
     ("file", "words"),
     [
-        ("shelf: {type: kinesis, regoin: eu}", "shelf: kinesis knows no regoin"),
+        ("shelf: {type: kinesis, regoin: eu}", "shelf: kinesis has no setting regoin"),
         ("- shelf", "it must be a map"),
     ],
 )

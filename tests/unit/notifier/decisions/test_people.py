@@ -26,7 +26,7 @@ def test_a_person_has_a_name_for_each_chat() -> None:
         ("- {user: ann, slack: }", "a map of strings"),
         ("- ann", "a map of strings"),
         ("ann: T1/U1", "must be a list"),
-        ("- {", "no YAML"),
+        ("- {", "invalid YAML"),
     ],
 )
 def test_what_could_mean_two_things_or_too_much_is_refused(text: str, said: str) -> None:
