@@ -8,7 +8,7 @@ from datetime import datetime, timedelta
 
 from incident_agents.agent import Ballot, Case
 from incident_agents.detection.alerts import AlertView, view_alert
-from incident_agents.detection.assess import assess, vote
+from incident_agents.detection.assess import assess, summarize_symptom, vote
 from incident_agents.evidence_source import EvidenceSource
 from incident_commander.api.incident import Alert, Incident, Phase
 from incident_commander.api.plan import Plan
@@ -47,26 +47,27 @@ class DetectionAgent:
         """
         previous = case.own.body if case.own is not None else None
         if not isinstance(previous, Assessment):
-            assessment = await self._assess(case)
+            assessment, _ = await self._assess(case)
             return assessment if assessment.state is not AlertState.FIRING or _is_assessment_due(case) else None
         if previous.state is AlertState.GONE:
             return None
-        assessment = await self._assess(case)
+        assessment, _ = await self._assess(case)
         return assessment if assessment.state is AlertState.GONE else None
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
         """Vote on a fresh Assessment, and attach it if none has been published yet."""
-        assessment = await self._assess(case)
-        ballot = vote(case.incident, assessment)
+        assessment, summary = await self._assess(case)
+        ballot = vote(case.incident, assessment, summary)
         return ballot if case.own is not None else replace(ballot, aside=assessment)
 
-    async def _assess(self, case: Case) -> Assessment:
+    async def _assess(self, case: Case) -> tuple[Assessment, str]:
+        """Return the current Assessment and a short summary for the vote."""
         incident = case.incident
         evidence, views = await asyncio.gather(self._gather_evidence(incident), self._query_alerts(incident, case.now))
         target = incident.spec.target_ref
         since = case.now - _RECENT_CRASH_WINDOW
         health = workload_health(target, evidence.objects, since=since) if target is not None else None
-        return assess(incident, views, health, evidence)
+        return assess(incident, views, health, evidence), summarize_symptom(views, health)
 
     async def _gather_evidence(self, incident: Incident) -> Evidence:
         target = incident.spec.target_ref

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
 
 from incident_agents.agent import Ballot
 from incident_agents.detection.alerts import AlertView, state_of
@@ -43,8 +44,11 @@ def assess(
     )
 
 
-def vote(incident: Incident, assessment: Assessment) -> Ballot:
-    """Approve if the symptom is still present, reject if it is gone, and otherwise abstain."""
+def vote(incident: Incident, assessment: Assessment, summary: str = "") -> Ballot:
+    """Approve if the symptom is still present, reject if it is gone, and otherwise abstain.
+
+    An approval carries ``summary``, if given, instead of repeating the full Assessment.
+    """
     evidence = tuple(assessment.evidence)
     if incident.spec.predicted and assessment.state in (AlertState.GONE, AlertState.UNKNOWN):
         message = f"this Incident is a prediction and has no symptom yet: {assessment.message}"
@@ -55,14 +59,16 @@ def vote(incident: Incident, assessment: Assessment) -> Ballot:
         AlertState.GONE: (Decision.REJECT, VoteReason.SYMPTOM_GONE),
         AlertState.UNKNOWN: (Decision.ABSTAIN, VoteReason.SYMPTOM_UNKNOWN),
     }[assessment.state]
-    message = _shorten_message(assessment.message) if decision is Decision.APPROVE else assessment.message
+    message = summary if summary and decision is Decision.APPROVE else assessment.message
     return Ballot(decision, reason, message, evidence)
 
 
-def _shorten_message(message: str) -> str:
-    """Cut the message before the kubelet's error details, which the Assessment already contains."""
-    alerts, _, health = message.partition("; ")
-    return f"{alerts}; {health.partition(' (')[0]}"
+def summarize_symptom(views: Sequence[AlertView], health: WorkloadHealth | None) -> str:
+    """Describe the alerts and the first failing container, without the kubelet's error details."""
+    if health is not None and health.healthy is False and health.troubles:
+        first = health.troubles[0]
+        health = replace(health, message=f"{first.pod}/{first.container}: {first.reason}")
+    return f"{_describe_alerts(views)}; {_describe_health(health)}"
 
 
 def _combine_states(alerts: AlertState, health: WorkloadHealth | None) -> AlertState:

@@ -10,7 +10,7 @@ import pytest
 from incident_agents.agent import Case
 from incident_agents.detection.agent import DetectionAgent
 from incident_agents.detection.alerts import AlertView, state_of, view_alert
-from incident_agents.detection.assess import assess, vote
+from incident_agents.detection.assess import assess, summarize_symptom, vote
 from incident_agents.evidence_source import EvidenceSource
 from incident_commander.api.incident import AlertStatus, Phase
 from incident_commander.api.kinds import DEPLOYMENT
@@ -20,6 +20,7 @@ from incident_commander.api.statement import AlertState, Assessment, Decision, S
 from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence.alert_history import Presence
 from incident_commander.evidence.health import WorkloadHealth
+from incident_commander.evidence.pods import Trouble
 from incident_commander.ports import Query, Series
 from incident_rehearsal.world import World
 from tests.unit.agents.board import (
@@ -171,11 +172,16 @@ class TestAssessment:
 
 class TestVote:
     def test_a_yes_names_the_first_trouble_and_leaves_a_kubelets_words_to_the_assessment(self) -> None:
-        told = "Down is active (4 alerts); Deployment/shop/web is not healthy: web-1/web: CrashLoopBackOff"
-        found = Assessment(state=AlertState.FIRING, severity=Severity.WARNING, message=f"{told} (back-off 20s)")
-        assert vote(an_incident(), found).message == told
+        crash = Trouble("web-1", "web", False, "CrashLoopBackOff", "back-off 20s", 3, 1)
+        failing = WorkloadHealth(TARGET, True, False, crash.reason, crash.message, troubles=(crash,))
+        found = assess(an_incident(), [ACTIVE] * 4, failing, evidence_of())
+        summary = summarize_symptom([ACTIVE] * 4, failing)
+        assert crash.message in found.message
+        assert vote(an_incident(), found, summary).message == (
+            "WebDown is active (4 alerts); Deployment/shop/web is not healthy: web-1/web: CrashLoopBackOff"
+        )
         gone = found.model_copy(update={"state": AlertState.GONE})
-        assert vote(an_incident(), gone).message == found.message, "a no is told whole"
+        assert vote(an_incident(), gone, summary).message == found.message, "a no is told whole"
 
     @pytest.mark.parametrize(
         ("state", "decision", "reason"),
