@@ -74,7 +74,7 @@ async def test_a_plan_whose_target_is_deleted_while_it_waits_for_a_person_is_clo
     await system.engine.run(seconds=20)
     (incident,) = system.incidents()
     assert (incident.status.phase, incident.status.outcome) == (Phase.CLOSED, Outcome.INCONCLUSIVE)
-    assert incident.status.message == "the target was deleted meanwhile; nothing was changed"
+    assert incident.status.message == "the target was deleted; nothing was changed"
 
 
 async def test_who_has_just_mended_it_is_not_called_as_if_nothing_had_happened() -> None:
@@ -93,7 +93,7 @@ async def test_who_has_just_mended_it_is_not_called_as_if_nothing_had_happened()
     assert await system.engine.run(seconds=60, until=system.settled)
     (incident,) = system.incidents()
     assert incident.status.phase is Phase.ESCALATED
-    assert incident.status.message.startswith("Look first whether it is over: right before this call ")
+    assert incident.status.message.startswith(f"{incident.status.target} may have recovered")
     assert incident.status.timeline[-1].message == incident.status.message
 
 
