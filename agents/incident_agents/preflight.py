@@ -127,7 +127,7 @@ class Rulebook:
         """Raise ``Refusal`` with the guard's reason if a denial will not clear with time."""
         permanent = next((o for o in self.objections(plan) if o.retry_at is None), None)
         if permanent is not None:
-            raise Refusal(permanent.reason, permanent.message)
+            raise Refusal(permanent.reason, permanent.message, summary=permanent.summary)
 
     def certain(self, plan: Plan) -> GuardVerdict | None:
         """Return a denial that will outlast the votes, or None."""

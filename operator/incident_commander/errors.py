@@ -136,11 +136,13 @@ class BundleError(IncidentCommanderError):
 class Refusal(IncidentCommanderError):
     """A well-formed request that must not be carried out.
 
-    ``reason`` is a CamelCase constant that is also used in conditions and Events.
+    ``reason`` is a CamelCase constant that is also used in conditions and Events. ``summary`` is a short form of the
+    message, for fields with a length limit.
     """
 
-    def __init__(self, reason: str, message: str) -> None:
+    def __init__(self, reason: str, message: str, *, summary: str = "") -> None:
         super().__init__(message)
+        self.summary = summary or message
         self.reason = reason
 
 

@@ -66,6 +66,7 @@ async def test_a_reapplied_release_pages_and_is_not_rolled_back_again(phase: Pha
     assert shop.image_tag() == "missing"
     (page,) = shop.pages()
     assert "re-applied the release" in page.message, [incident.status.message for incident in shop.system.incidents()]
+    assert "re-enabled:" not in page.message, "the command is omitted, because it would be truncated"
     shop.replace_pods()
     await shop.run(300)
     assert shop.pages() == [page]

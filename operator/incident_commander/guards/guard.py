@@ -102,6 +102,8 @@ class GuardVerdict:
     """When to retry a temporary denial."""
     guard: str = ""
     """The guard's name in the chain."""
+    summary: str = ""
+    """The message without its command, if it has one that a length limit could truncate."""
 
     def to_result(self) -> GuardResult:
         """Convert the verdict to an entry of ``status.execution.guards``."""
@@ -113,9 +115,11 @@ def allow(reason: str, message: str = "") -> GuardVerdict:
     return GuardVerdict(allowed=True, reason=reason, message=message)
 
 
-def deny(reason: str, message: str, *, retry_at: datetime | None = None, guard: str = "") -> GuardVerdict:
+def deny(
+    reason: str, message: str, *, retry_at: datetime | None = None, guard: str = "", summary: str = ""
+) -> GuardVerdict:
     """Return a verdict that denies the step, temporarily if ``retry_at`` is set."""
-    return GuardVerdict(allowed=False, reason=reason, message=message, retry_at=retry_at, guard=guard)
+    return GuardVerdict(allowed=False, reason=reason, message=message, retry_at=retry_at, guard=guard, summary=summary)
 
 
 Guard = Callable[[GuardInput], GuardVerdict]

@@ -51,7 +51,8 @@ def not_undone(given: GuardInput) -> GuardVerdict:
             continue
         is_invalid = annotation and fields.parse_moment(annotation) is None
         warning = f" ({ANNOTATION_ALLOWED_SINCE} is {annotation!r}, which is not a timestamp)" if is_invalid else ""
-        return deny(REASON, f"{description}; remediation is blocked until re-enabled{warning}: {allowing(target)}")
+        summary = f"{description}; remediation is blocked until re-enabled{warning}"
+        return deny(REASON, f"{summary}: {allowing(target)}", summary=summary)
     return allow("NotUndone")
 
 

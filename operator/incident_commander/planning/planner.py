@@ -46,6 +46,8 @@ class Declined:
     runbook: str
     reason: str
     message: str
+    summary: str = ""
+    """A short form of the message, without a command that the length limit of advice would truncate."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,7 +148,7 @@ def candidates(
             plan = derive(incident, advised, runbook, situations, policy, now)
             check(plan)
         except Refusal as refusal:
-            declined.append(Declined(name, refusal.reason, str(refusal)))
+            declined.append(Declined(name, refusal.reason, str(refusal), refusal.summary))
             continue
         plans.append((hypothesis, runbook, plan))
     plans.sort(key=lambda p: (-p[0].confidence, -p[1].spec.priority, _RISKS.index(p[2].risk), p[2].runbook))
@@ -303,10 +305,9 @@ def _prepend_remedy(step: RunbookStep, hypothesis: Hypothesis, *, acted: bool) -
 
 def _mention_reverted_fix(hypothesis: Hypothesis, runbook: Runbook, declined: Sequence[Declined]) -> Hypothesis:
     """Start an escalation's advice with the reason, if the fix is withheld because a user or pipeline reverted it."""
-    reason = next((rejection.message for rejection in declined if rejection.reason == "UndoneByPerson"), "")
+    reason = next((rejection.summary for rejection in declined if rejection.reason == "UndoneByPerson"), "")
     if not reason or any(step.action is not ActionName.ESCALATE for step in runbook.spec.steps):
         return hypothesis
-    reason = reason.partition(": kubectl ")[0]  # The length limit would truncate the command; `show` prints it.
     remedy = f"The fix is not repeated ({reason}). {hypothesis.facts.get('remedy', '')}".strip()
     return hypothesis.model_copy(update={"facts": {**hypothesis.facts, "remedy": remedy}})
 
