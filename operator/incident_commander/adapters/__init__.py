@@ -1,4 +1,4 @@
-"""The real outside behind the ports: a folder for each port, a file for each product.
+"""Implementations of the ports: one package per port, one module per product.
 
-Only ``runtime``, ``gateway`` and ``cli`` come in, to connect a process. Whoever decides sees ports alone.
+Only ``runtime``, ``gateway`` and ``cli`` import adapters. Decision logic depends only on ports.
 """

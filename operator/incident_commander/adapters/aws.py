@@ -1,4 +1,4 @@
-"""Amazon's services: who we are, one request, and what a refusal says."""
+"""AWS credentials, requests and error mapping."""
 
 from __future__ import annotations
 
@@ -16,9 +16,11 @@ from incident_commander.errors import ConfigurationError, IncidentCommanderError
 from incident_commander.ports import Options
 
 SETTINGS = {
-    "credentialsFile": "a file like ~/.aws/credentials; without it the pod's own role is used, or what the SDK finds",
-    "profile": "which profile of that file, or of ~/.aws/config",
-    "url": "the service's address, for example of a VPC endpoint",
+    "credentialsFile": (
+        "file in the format of ~/.aws/credentials; defaults to the SDK's credential chain, such as the pod's IAM role"
+    ),
+    "profile": "profile in credentialsFile or ~/.aws/config",
+    "url": "custom endpoint URL, such as a VPC endpoint",
 }
 STORE_ATTEMPTS = 5
 """Attempts per request for memory stores, which have no retry queue of their own."""
@@ -27,9 +29,10 @@ _AMBIENT_PROVIDERS = ("env", "ec2-credentials-file", "boto-config", "container-r
 
 
 class ServiceError(IncidentCommanderError):
-    """A service refused, or did not answer.
+    """A failed AWS request.
 
-    ``status`` is that of HTTP, and ``code`` the service's; 0: no answer came, and ``code`` is the SDK's error.
+    ``status`` is the HTTP status and ``code`` the AWS error code. Without a response, ``status`` is 0 and ``code``
+    names the SDK exception.
     """
 
     def __init__(self, message: str, *, status: int = 0, code: str = "") -> None:
@@ -39,7 +42,7 @@ class ServiceError(IncidentCommanderError):
 
     @property
     def throttled(self) -> bool:
-        """Some services throttle with 400, and say so in the code only."""
+        """Whether the request was throttled. Some services report throttling as a 400 with an error code."""
         return self.status == 429 or "Throttl" in self.code
 
     @property
@@ -49,14 +52,14 @@ class ServiceError(IncidentCommanderError):
 
 
 def check(options: Options) -> None:
-    """Raises ``ConfigurationError``."""
+    """Validate the common AWS options. Raises ``ConfigurationError``."""
     installed("botocore", "aws")
     installed("boto3", "aws")
-    importlib.import_module("boto3")  # which takes a while: now, and not for the first request
+    importlib.import_module("boto3")  # the import is slow; keep it out of the first request
     if "url" in options:
         address(options["url"])
     if "credentialsFile" in options and not Path(options["credentialsFile"]).is_file():
-        raise ConfigurationError(f"credentialsFile: {options['credentialsFile']} is not there")
+        raise ConfigurationError(f"credentialsFile: {options['credentialsFile']} does not exist")
 
 
 Read = Callable[[dict[str, Any]], dict[str, Any]]
@@ -75,7 +78,7 @@ async def request(
 ) -> dict[str, Any]:
     """Send a request, up to ``attempts`` times with backoff, and return the response. Raises ``ServiceError``.
 
-    ``read`` is for answers that come in pieces: it waits for them in the thread of the request.
+    ``read`` consumes a streaming response in the request's thread.
     """
     return await asyncio.to_thread(_request, options, service, region, operation, arguments, seconds, read, attempts)
 
@@ -95,41 +98,44 @@ def _request(
 
     credentials = options.get("credentialsFile", "")
     try:
-        written = Path(credentials).stat().st_mtime_ns if credentials else 0
-        client = _client(
-            service, region, options.get("url"), options.get("profile"), credentials, written, seconds, attempts
+        mtime = Path(credentials).stat().st_mtime_ns if credentials else 0
+        client = _get_client(
+            service, region, options.get("url"), options.get("profile"), credentials, mtime, seconds, attempts
         )
         return read(getattr(client, operation)(**arguments))
     except ClientError as error:
-        said = error.response["Error"]
-        # One that comes amid a stream of events has no status of its own.
+        details = error.response["Error"]
+        # Errors inside an event stream have no HTTP status.
         status = error.response.get("ResponseMetadata", {}).get("HTTPStatusCode", 0)
-        code = said.get("Code", "")
+        code = details.get("Code", "")
         source = "sts" if error.operation_name.startswith("AssumeRole") else service
-        message = f"{source} answered {status}: {code}: {said.get('Message', '')}"
+        message = f"{source} returned {status}: {code}: {details.get('Message', '')}"
         raise ServiceError(message, status=status, code=code) from error
     except (BotoCoreError, HTTPError, OSError) as error:
         raise ServiceError(f"{service}: {error}", code=type(error).__name__) from error
 
 
 @functools.lru_cache(maxsize=16)
-def _client(
+def _get_client(
     service: str,
     region: str,
     url: str | None,
     profile: str | None,
     credentials: str,
-    written: int,
+    mtime: int,
     seconds: float,
     attempts: int,
 ) -> Any:
-    """Made once: that takes ten times as long as a request. ``written``: a Secret that is rotated is read again."""
+    """Return a cached client, because creating one takes ten times as long as a request.
+
+    ``mtime`` is part of the cache key, so a rotated Secret is reloaded.
+    """
     import boto3
     import botocore.session
     from botocore.config import Config
 
     session = botocore.session.Session(profile=profile)
-    session.register_component("data_loader", _definitions())
+    session.register_component("data_loader", _get_model_loader())
     config: dict[str, Any] = {"retries": {"mode": "standard", "total_max_attempts": attempts}}
     if credentials:
         _restrict_to_file(session, credentials, profile, region)
@@ -159,18 +165,18 @@ def _restrict_to_file(session: Any, path: str, profile: str | None, region: str)
 
 
 @functools.cache
-def _definitions() -> Any:
-    """What the SDK knows of the services. Read once, a client costs a sixth of the time."""
+def _get_model_loader() -> Any:
+    """Return a shared service model loader, which makes client creation six times faster."""
     from botocore.loaders import create_loader
 
     return create_loader()
 
 
 async def all_pages(ask: Callable[..., Awaitable[dict[str, Any]]], member: str) -> list[dict[str, Any]]:
-    """That member of each answer of an operation that goes on by ``nextToken``."""
-    answer = await ask()
-    found = [*answer[member]]
-    while token := answer.get("nextToken"):
-        answer = await ask(nextToken=token)
-        found += answer[member]
-    return found
+    """Return the ``member`` items from all pages of an operation paginated by ``nextToken``."""
+    response = await ask()
+    items = [*response[member]]
+    while token := response.get("nextToken"):
+        response = await ask(nextToken=token)
+        items += response[member]
+    return items

@@ -1,4 +1,4 @@
-"""The real time."""
+"""The system clock."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ class SystemClock:
     """``ports.Clock`` on the machine's clock."""
 
     def now(self) -> datetime:
-        """Timezone-aware UTC."""
+        """Return the current time in UTC."""
         return datetime.now(UTC)
 
     async def sleep(self, seconds: float) -> None:

@@ -1,4 +1,4 @@
-"""The body of an HTTP answer, whole up to a size."""
+"""Size-limited reading of HTTP responses."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ if TYPE_CHECKING:
 
 
 async def body_of(answer: aiohttp.ClientResponse, largest: int) -> bytes:
-    """Its first ``largest`` bytes. ``content.read(n)`` would answer with whatever has come so far."""
+    """Read up to ``largest`` bytes of the body. ``content.read(n)`` would return only the bytes received so far."""
     try:
         return await answer.content.readexactly(largest)
     except asyncio.IncompleteReadError as end:

@@ -1,4 +1,4 @@
-"""Reading what the driver of a product was told. Secrets are files, read for each use: they may be rotated."""
+"""Parsing of driver options. Secrets are read from files on each use to support rotation."""
 
 from __future__ import annotations
 
@@ -12,48 +12,48 @@ from incident_commander.ports import Options
 
 
 class NotInstalled(ConfigurationError):
-    """An optional part of the installation is missing here."""
+    """An optional dependency is not installed."""
 
 
 def required(options: Options, name: str) -> str:
-    """Raises ``ConfigurationError`` where it is missing."""
+    """Return an option, or raise ``ConfigurationError`` if it is missing."""
     if name not in options:
         raise ConfigurationError(f"{name} is missing")
     return options[name]
 
 
 def secret(options: Options, name: str) -> str:
-    """What the file that the option names holds. Raises ``ConfigurationError``, which does not repeat it."""
+    """Read the secret file named by an option. Raises ``ConfigurationError`` without revealing the content."""
     path = required(options, name)
     try:
-        found = Path(path).read_text(encoding="utf-8").strip()
+        value = Path(path).read_text(encoding="utf-8").strip()
     except (OSError, ValueError) as error:
         raise ConfigurationError(f"{name}: {path} cannot be read: {type(error).__name__}") from error
-    if not found or not found.isprintable():
-        raise ConfigurationError(f"{name}: {path} holds {'more than one line' if found else 'nothing'}")
-    return found
+    if not value or not value.isprintable():
+        raise ConfigurationError(f"{name}: {path} holds {'more than one line' if value else 'nothing'}")
+    return value
 
 
 def address(text: str, name: str = "url") -> URL:
-    """Raises ``ConfigurationError`` that does not repeat it: an address can be a secret."""
+    """Parse an HTTP(S) URL. Raises ``ConfigurationError`` without revealing the URL, which may be secret."""
     try:
-        found = URL(text)
+        url = URL(text)
     except ValueError:
-        found = URL()
-    if found.scheme not in ("http", "https") or not found.host:
+        url = URL()
+    if url.scheme not in ("http", "https") or not url.host:
         raise ConfigurationError(f"{name} is not an http or https URL")
-    return found
+    return url
 
 
 def chosen(options: Options, name: str, *among: str) -> str:
-    """One of several words, the first where nothing is said. Raises ``ConfigurationError``."""
-    found = options.get(name, among[0])
-    if found not in among:
-        raise ConfigurationError(f"{name} is {found!r}; it must be one of {', '.join(among)}")
-    return found
+    """Return an option that must be in ``among``, defaulting to the first. Raises ``ConfigurationError``."""
+    value = options.get(name, among[0])
+    if value not in among:
+        raise ConfigurationError(f"{name} is {value!r}; it must be one of {', '.join(among)}")
+    return value
 
 
 def installed(module: str, extra: str) -> None:
-    """Raises ``NotInstalled`` where an optional part of the installation is missing. The image has them all."""
+    """Raise ``NotInstalled`` if an optional dependency is missing. The container image includes all of them."""
     if importlib.util.find_spec(module) is None:
         raise NotInstalled(f"{module} is missing: pip install 'incident-commander[{extra}]'")

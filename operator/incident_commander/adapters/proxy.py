@@ -1,4 +1,4 @@
-"""The proxy that the environment names for a host."""
+"""Proxy selection from environment variables."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from urllib.request import getproxies, proxy_bypass
 
 
 def environment_proxy(url: object) -> str | None:
-    """As ``HTTPS_PROXY``, ``HTTP_PROXY`` and ``NO_PROXY`` say, in either case; None: ask directly.
+    """Return the proxy for a URL from ``HTTPS_PROXY``, ``HTTP_PROXY`` and ``NO_PROXY`` (any case), or None.
 
-    aiohttp's own ``trust_env`` reads the environment and ``~/.netrc`` in two threads before each request, which costs
-    as much as the request, and refuses one that has a token where ``~/.netrc`` names its host.
+    aiohttp's ``trust_env`` is avoided: it doubles the cost of a request, and rejects requests with a token if
+    ``~/.netrc`` lists the host.
     """
     address = urlsplit(str(url))
     proxies = getproxies()

@@ -1,4 +1,4 @@
-"""TLS of a client: whom it trusts, the same on every Python."""
+"""Client TLS that behaves the same on all Python versions."""
 
 from __future__ import annotations
 
@@ -8,21 +8,21 @@ from typing import Any
 
 
 class ClientTls(ssl.SSLContext):
-    """Trusts what a PEM file holds, or the public authorities; judges a certificate as Go's clients do.
+    """A TLS context that verifies certificates as Go does, against a given CA or the system trust store.
 
-    ``ssl.create_default_context`` is not used: from Python 3.13 on it also asks for extensions that many authorities
-    of one's own leave out, EKS' among them. Signatures, dates and names are looked at all the same.
+    Since Python 3.13, ``ssl.create_default_context`` requires extensions that many private CAs omit, including those of
+    EKS. Signatures, validity and host names are still checked.
     """
 
     server_name: str | None
-    """The name that the server must prove, whatever it was called by."""
+    """Overrides the host name that the certificate must match."""
 
     def __new__(cls, *_: object, **__: object) -> ClientTls:
         """See ``ssl.SSLContext``, which takes the protocol here."""
         return super().__new__(cls, ssl.PROTOCOL_TLS_CLIENT)
 
     def __init__(self, ca_file: str | Path | None = None, *, pem: str = "", server_name: str | None = None) -> None:
-        """``pem``: what such a file holds. Raises ``OSError`` (``ssl.SSLError`` too) for what cannot be used."""
+        """Load the CA from a file or inline ``pem``. Raises ``OSError`` or ``ssl.SSLError`` if it is invalid."""
         self.server_name = server_name
         self.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
         if ca_file is None and not pem:
@@ -31,11 +31,11 @@ class ClientTls(ssl.SSLContext):
             self.load_verify_locations(ca_file, cadata=pem or None)
 
     def believe_anybody(self) -> None:
-        """As ``insecure-skip-tls-verify`` asks for."""
+        """Disable certificate verification, for ``insecure-skip-tls-verify``."""
         self.check_hostname = False
         self.verify_mode = ssl.CERT_NONE
 
     def wrap_bio(self, *ends: Any, **options: Any) -> ssl.SSLObject:
-        """What asyncio begins each connection with."""
+        """Apply the ``server_name`` override. asyncio calls this for each connection."""
         options["server_hostname"] = self.server_name or options["server_hostname"]
         return super().wrap_bio(*ends, **options)

@@ -1,1 +1,1 @@
-"""Chats whose buttons are listened to, a file each."""
+"""Listeners for button clicks in chat messages."""

@@ -1,4 +1,4 @@
-"""Where audit events are kept: one file per product, each with its ``DRIVER``."""
+"""Audit event sinks. Each module exports a ``DRIVER``."""
 
 from collections.abc import Mapping
 
@@ -12,5 +12,5 @@ _ALL: tuple[Driver[EventSink], ...] = (
     postgresql.DRIVER,
     file.DRIVER,
 )
-DRIVERS: Mapping[str, Driver[EventSink]] = {one.name: one for one in _ALL}
-"""By the ``type`` of a sink in ``AUDIT_SINKS_FILE``."""
+DRIVERS: Mapping[str, Driver[EventSink]] = {driver.name: driver for driver in _ALL}
+"""Drivers by sink ``type`` in ``AUDIT_SINKS_FILE``."""

@@ -1,4 +1,4 @@
-"""Audit events in Amazon's services. The service models of botocore say what requests look like."""
+"""Shared helpers for the AWS audit sinks."""
 
 from __future__ import annotations
 
@@ -9,9 +9,14 @@ from incident_commander.adapters import aws
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import Options
 
-_SECONDS = 10.0
-_NEVER = frozenset({"ValidationException", "InvalidArgument", "InvalidArgumentException", "EntityTooLarge"})
-"""Refusals of this very event. All others may be mended: a right that is missing, a table that is not there yet."""
+_TIMEOUT_SECONDS = 10.0
+_PERMANENT_ERROR_CODES = frozenset(
+    {"ValidationException", "InvalidArgument", "InvalidArgumentException", "EntityTooLarge"}
+)
+"""Errors caused by the event itself.
+
+Others, such as a missing IAM permission or table, can be fixed and are retried.
+"""
 REGION = re.compile(r"[a-z]{2,4}(-[a-z]+)+-\d{1,2}", re.ASCII)
 
 
@@ -25,23 +30,23 @@ async def call(
     read: aws.Read = dict,
     **told: Any,
 ) -> dict[str, Any] | None:
-    """One request; its answer, or None for a refusal with one of the codes ``answers``. Raises ``NotDelivered``.
+    """Send a request and return the response, or None if the error code is in ``answers``.
 
-    ``read``: see ``aws.request``.
+    Raises ``NotDelivered``. For ``read``, see ``aws.request``.
     """
     try:
-        return await aws.request(options, service, region, operation, told, seconds=_SECONDS, read=read)
+        return await aws.request(options, service, region, operation, told, seconds=_TIMEOUT_SECONDS, read=read)
     except aws.ServiceError as error:
         if error.code in answers:
             return None
-        raise NotDelivered(str(error), final=error.code in _NEVER) from error
+        raise NotDelivered(str(error), final=error.code in _PERMANENT_ERROR_CODES) from error
 
 
 def arn(options: Options, name: str, service: str, kind: str) -> tuple[str, str]:
-    """The ARN that an option holds, and the region in it. Raises ``ConfigurationError``."""
-    given = options.get(name, "")
-    found = re.fullmatch(rf"arn:[a-z-]+:{service}:([a-z0-9-]+):\d{{12}}:{kind}/[\w.-]{{1,255}}", given, re.ASCII)
-    if found is None:
+    """Return the ARN in an option and its region. Raises ``ConfigurationError``."""
+    value = options.get(name, "")
+    match = re.fullmatch(rf"arn:[a-z-]+:{service}:([a-z0-9-]+):\d{{12}}:{kind}/[\w.-]{{1,255}}", value, re.ASCII)
+    if match is None:
         example = f"arn:aws:{service}:eu-central-1:123456789012:{kind}/incidents"
-        raise ConfigurationError(f"{name} is {given!r}; it must be an ARN such as {example}")
-    return given, found[1]
+        raise ConfigurationError(f"{name} is {value!r}; it must be an ARN such as {example}")
+    return value, match[1]

@@ -1,4 +1,4 @@
-"""Amazon DynamoDB: an item for each event, which a condition keeps from being replaced."""
+"""Amazon DynamoDB audit sink: one item per event, written conditionally to prevent overwrites."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from incident_commander.adapters import aws
 from incident_commander.adapters.event_sinks import amazon
 from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
 
-_LARGEST = 300_000
-"""Bytes of an event as text. An item may have 400 KB, and a whole Incident may come near that."""
-_THERE = frozenset({"ConditionalCheckFailedException"})
+_MAX_UNCOMPRESSED_BYTES = 300_000
+"""Larger events are compressed, because a full Incident can approach the 400 KB item limit."""
+_ALREADY_EXISTS_CODES = frozenset({"ConditionalCheckFailedException"})
 
 
 class Table:
@@ -25,60 +25,64 @@ class Table:
         """See ``ports.EventSink``."""
         text = event.text.encode()
         key = {"incident": {"S": event.incident}, "number": {"N": str(event.number)}}
-        kept: dict[str, Any] = {"B": gzip.compress(text)} if len(text) > _LARGEST else {"S": event.text}
-        taken = await self._call(
+        attribute: dict[str, Any] = (
+            {"B": gzip.compress(text)} if len(text) > _MAX_UNCOMPRESSED_BYTES else {"S": event.text}
+        )
+        response = await self._call(
             "put_item",
-            Item={**key, "digest": {"S": event.digest}, "event": kept},
+            Item={**key, "digest": {"S": event.digest}, "event": attribute},
             ConditionExpression="attribute_not_exists(incident)",
         )
-        if taken is not None:
+        if response is not None:
             return event.digest
-        found = await self._call("get_item", Key=key, ConsistentRead=True, ProjectionExpression="digest") or {}
-        return str(found.get("Item", {}).get("digest", {}).get("S", ""))
+        existing = await self._call("get_item", Key=key, ConsistentRead=True, ProjectionExpression="digest") or {}
+        return str(existing.get("Item", {}).get("digest", {}).get("S", ""))
 
     async def read(self) -> AsyncIterator[KeptEvent]:
-        """See ``ports.EventSink``. A scan has no order, so it only tells which Incidents there are."""
+        """See ``ports.EventSink``. Scans are unordered, so each Incident's events are queried separately."""
         incidents: dict[str, None] = {}
-        async for item in self._pages("scan", ProjectionExpression="incident"):
+        async for item in self._paginate("scan", ProjectionExpression="incident"):
             incidents.setdefault(item["incident"]["S"])
         for incident in incidents:
-            asked = {":incident": {"S": incident}}
-            async for item in self._pages(
-                "query", KeyConditionExpression="incident = :incident", ExpressionAttributeValues=asked
+            values = {":incident": {"S": incident}}
+            async for item in self._paginate(
+                "query", KeyConditionExpression="incident = :incident", ExpressionAttributeValues=values
             ):
                 number = int(item["number"]["N"])
-                yield KeptEvent(f"item {incident} {number}", _text(item.get("event", {})), incident, number)
+                yield KeptEvent(f"item {incident} {number}", _decode_event(item.get("event", {})), incident, number)
 
-    async def _pages(self, operation: str, **told: Any) -> AsyncIterator[Mapping[str, Any]]:
+    async def _paginate(self, operation: str, **arguments: Any) -> AsyncIterator[Mapping[str, Any]]:
         start: dict[str, Any] = {}
         while True:
-            page = await self._call(operation, ConsistentRead=True, **told, **start) or {}
+            page = await self._call(operation, ConsistentRead=True, **arguments, **start) or {}
             for item in page.get("Items", ()):
                 yield item
             if not (last := page.get("LastEvaluatedKey")):
                 return
             start = {"ExclusiveStartKey": last}
 
-    async def _call(self, operation: str, **told: Any) -> dict[str, Any] | None:
-        table, region = _table(self._options)
-        return await amazon.call(self._options, "dynamodb", region, operation, answers=_THERE, TableName=table, **told)
+    async def _call(self, operation: str, **arguments: Any) -> dict[str, Any] | None:
+        table, region = _parse_table_arn(self._options)
+        return await amazon.call(
+            self._options, "dynamodb", region, operation, answers=_ALREADY_EXISTS_CODES, TableName=table, **arguments
+        )
 
 
-def _text(kept: Mapping[str, Any]) -> str:
-    """What stands in the attribute, whatever somebody made of it."""
+def _decode_event(attribute: Mapping[str, Any]) -> str:
+    """Return the event text in an attribute, or an empty string if it is corrupt."""
     try:
-        return str(kept["S"]) if "S" in kept else gzip.decompress(kept["B"]).decode()
+        return str(attribute["S"]) if "S" in attribute else gzip.decompress(attribute["B"]).decode()
     except (KeyError, OSError, EOFError, ValueError):
         return ""
 
 
-def _table(options: Options) -> tuple[str, str]:
+def _parse_table_arn(options: Options) -> tuple[str, str]:
     return amazon.arn(options, "table", "dynamodb", "table")
 
 
 def _check(options: Options) -> None:
     aws.check(options)
-    _table(options)
+    _parse_table_arn(options)
 
 
 _SETTINGS = {

@@ -1,4 +1,4 @@
-"""A file with an event in each line. What is said to be in it is on disk."""
+"""JSON Lines audit sink. Each event is synced to disk before it is acknowledged."""
 
 from __future__ import annotations
 
@@ -16,20 +16,20 @@ from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
 
 _HEAD = re.compile(rb'"id":"([^"]+)/(\d{1,9})".*?"digest":"sha256:([0-9a-f]{64})"')
-"""Of a line as ``history.audit`` makes it; both stand before what may have such text in it."""
-_SLOT = 32
-_BATCH = 1 << 20
+"""The ID and digest of an event. ``history.audit`` writes both before any free text that could match."""
+_DIGEST_BYTES = 32
+_READ_BATCH_BYTES = 1 << 20
 
 
 class File:
-    """``ports.EventSink``. It remembers 32 bytes of each event, and reads the file once at the start."""
+    """``ports.EventSink`` that scans the file once and keeps each event's 32-byte digest in memory."""
 
     def __init__(self, options: Options) -> None:
         self._path = Path(options["path"])
         self._digests: dict[str, bytearray] = {}
-        """By UID, those of its events, one after the other."""
-        self._known = (0, 0)
-        """Inode, and up to which byte it has been read."""
+        """Concatenated event digests by Incident UID."""
+        self._position = (0, 0)
+        """The file's inode and the offset read so far."""
 
     async def append(self, event: AuditEvent) -> str:
         """See ``ports.EventSink``."""
@@ -43,7 +43,7 @@ class File:
         number = 0
         try:
             with await asyncio.to_thread(self._open) as file:
-                while lines := await asyncio.to_thread(file.readlines, _BATCH):
+                while lines := await asyncio.to_thread(file.readlines, _READ_BATCH_BYTES):
                     for line in lines:
                         number += 1
                         yield KeptEvent(f"line {number}", line.rstrip("\n"))
@@ -51,7 +51,7 @@ class File:
             raise NotDelivered(f"{self._path}: {error.strerror or error}") from error
 
     def _open(self) -> TextIO:
-        """A copy may have been saved by another program: with a byte order mark, or as PowerShell does, in UTF-16."""
+        """Open the file in its detected encoding. Copies may have a byte order mark or be UTF-16 (PowerShell)."""
         with self._path.open("rb") as file:
             start = file.read(MARK_BYTES)
         return self._path.open(encoding=encoding_of(start), errors="replace", newline="\n")
@@ -59,54 +59,56 @@ class File:
     def _append(self, event: AuditEvent) -> str:
         new = not self._path.exists()
         with self._path.open("a+b", buffering=0) as file:
-            fcntl.flock(file, fcntl.LOCK_EX)  # another coordinator may be about to end
+            fcntl.flock(file, fcntl.LOCK_EX)  # another coordinator may still be shutting down
             size = self._catch_up(file)
             digests = self._digests.setdefault(event.incident, bytearray())
-            there = digests[(event.number - 1) * _SLOT : event.number * _SLOT]
-            if any(there):
-                return f"sha256:{there.hex()}"
+            existing = digests[(event.number - 1) * _DIGEST_BYTES : event.number * _DIGEST_BYTES]
+            if any(existing):
+                return f"sha256:{existing.hex()}"
             try:
                 line = event.text.encode() + b"\n"
                 if file.write(line) != len(line):
-                    raise OSError(0, "no room for a whole event")
+                    raise OSError(0, "not enough disk space for the event")
                 os.fsync(file.fileno())
             except OSError:
                 file.truncate(size)
                 raise
             if new:
-                _keep_name(self._path)
-            self._known = (self._known[0], size + len(line))
-            self._remember(event.incident, event.number, bytes.fromhex(event.digest.removeprefix("sha256:")))
+                _sync_directory(self._path)
+            self._position = (self._position[0], size + len(line))
+            self._store_digest(event.incident, event.number, bytes.fromhex(event.digest.removeprefix("sha256:")))
             return event.digest
 
     def _catch_up(self, file: BinaryIO) -> int:
-        """Read what is new, and take away a last line that was cut: nobody was told that it is there. The size."""
-        found = os.fstat(file.fileno())
-        inode, read = self._known
-        if inode != found.st_ino or read > found.st_size:  # it was moved away, or is another one
+        """Index new lines and return the file size. A partial last line was never acknowledged and is removed."""
+        stat = os.fstat(file.fileno())
+        inode, offset = self._position
+        if inode != stat.st_ino or offset > stat.st_size:  # the file was rotated or replaced
             self._digests.clear()
-            read = 0
-        if read < found.st_size:
-            with self._path.open("rb") as whole:
-                whole.seek(read)
-                for line in whole:
+            offset = 0
+        if offset < stat.st_size:
+            with self._path.open("rb") as reader:
+                reader.seek(offset)
+                for line in reader:
                     if not line.endswith(b"\n"):
-                        file.truncate(read)
+                        file.truncate(offset)
                         break
-                    read += len(line)
+                    offset += len(line)
                     if head := _HEAD.search(line):
-                        self._remember(head[1].decode(errors="replace"), int(head[2]), bytes.fromhex(head[3].decode()))
-        self._known = (found.st_ino, read)
-        return read
+                        self._store_digest(
+                            head[1].decode(errors="replace"), int(head[2]), bytes.fromhex(head[3].decode())
+                        )
+        self._position = (stat.st_ino, offset)
+        return offset
 
-    def _remember(self, incident: str, number: int, digest: bytes) -> None:
+    def _store_digest(self, incident: str, number: int, digest: bytes) -> None:
         digests = self._digests.setdefault(incident, bytearray())
-        digests.extend(bytes(max(0, number * _SLOT - len(digests))))
-        digests[(number - 1) * _SLOT : number * _SLOT] = digest
+        digests.extend(bytes(max(0, number * _DIGEST_BYTES - len(digests))))
+        digests[(number - 1) * _DIGEST_BYTES : number * _DIGEST_BYTES] = digest
 
 
-def _keep_name(path: Path) -> None:
-    """A new file is found after a power loss only if its folder is on disk, too."""
+def _sync_directory(path: Path) -> None:
+    """Sync the parent directory so that a new file survives a power loss."""
     folder = os.open(path.parent, os.O_RDONLY)
     try:
         os.fsync(folder)

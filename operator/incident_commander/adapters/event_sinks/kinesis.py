@@ -1,7 +1,7 @@
-"""Amazon Kinesis: passes events on to whoever reads the stream. Nothing is read back from it.
+"""Write-only Amazon Kinesis audit sink.
 
-``PutRecords`` may take some of its records and refuse others, which then come later than those behind them. So each
-event is a ``PutRecord`` of its own, and names the sequence number of the one before it.
+``PutRecords`` can partially fail, which reorders events. Each event therefore uses ``PutRecord`` with the previous
+event's sequence number.
 """
 
 from __future__ import annotations
@@ -15,43 +15,45 @@ from incident_commander.adapters.event_sinks import amazon
 from incident_commander.errors import NotDelivered
 from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
 
-_REMEMBERED = 10_000
+_MAX_TRACKED_INCIDENTS = 10_000
 
 
 class Stream:
-    """``ports.EventSink``. After a crash the last event of an Incident may come twice: its ``id`` tells."""
+    """``ports.EventSink``. After a crash, an Incident's last event may be sent twice; deduplicate by ``id``."""
 
     def __init__(self, options: Options) -> None:
         self._options = options
         self._last: OrderedDict[str, str] = OrderedDict()
-        """By UID: sequence number of its last event."""
+        """The last sequence number by Incident UID."""
 
     async def append(self, event: AuditEvent) -> str:
         """See ``ports.EventSink``."""
-        stream, region = _stream(self._options)
-        before = self._last.get(event.incident)
-        told: dict[str, Any] = {"SequenceNumberForOrdering": before} if before else {}
-        told |= {"StreamARN": stream, "PartitionKey": event.incident, "Data": event.text.encode()}
-        answer = await amazon.call(self._options, "kinesis", region, "put_record", **told) or {}
-        self._last[event.incident] = answer["SequenceNumber"]
+        stream, region = _parse_stream_arn(self._options)
+        previous = self._last.get(event.incident)
+        arguments: dict[str, Any] = {"SequenceNumberForOrdering": previous} if previous else {}
+        arguments |= {"StreamARN": stream, "PartitionKey": event.incident, "Data": event.text.encode()}
+        response = await amazon.call(self._options, "kinesis", region, "put_record", **arguments) or {}
+        self._last[event.incident] = response["SequenceNumber"]
         self._last.move_to_end(event.incident)
-        while len(self._last) > _REMEMBERED:
+        while len(self._last) > _MAX_TRACKED_INCIDENTS:
             self._last.popitem(last=False)
         return event.digest
 
     async def read(self) -> AsyncIterator[KeptEvent]:
         """See ``ports.EventSink``."""
-        raise NotDelivered("a stream forgets its events; verify where its readers keep them, for example as a file")
+        raise NotDelivered(
+            "events cannot be read back from Kinesis; verify a copy stored by a consumer, such as a file"
+        )
         yield  # makes it a generator
 
 
-def _stream(options: Options) -> tuple[str, str]:
+def _parse_stream_arn(options: Options) -> tuple[str, str]:
     return amazon.arn(options, "stream", "kinesis", "stream")
 
 
 def _check(options: Options) -> None:
     aws.check(options)
-    _stream(options)
+    _parse_stream_arn(options)
 
 
 DRIVER: Driver[Stream] = Driver("kinesis", {"stream": "the stream's ARN", **aws.SETTINGS}, Stream, _check, ("stream",))

@@ -1,6 +1,6 @@
-"""PostgreSQL: a row for each event. The primary key keeps it from being written twice, and grants from being changed.
+"""PostgreSQL audit sink: one row per event. The primary key prevents duplicates, and grants prevent updates.
 
-By asyncpg: it speaks the protocol itself, without a C library of the system, and does not block the other components.
+Uses asyncpg, which is non-blocking and does not need libpq.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from incident_commander.adapters.options import installed, secret
 from incident_commander.errors import ConfigurationError, NotDelivered
 from incident_commander.ports import AuditEvent, Driver, KeptEvent, Options
 
-_SECONDS = 10.0
+_TIMEOUT_SECONDS = 10.0
 _PAGE_ROWS = 100
 _TABLE = re.compile(r"[a-z_][a-z0-9_]{0,62}(\.[a-z_][a-z0-9_]{0,62})?", re.ASCII)
 
@@ -31,17 +31,17 @@ class Rows:
     async def append(self, event: AuditEvent) -> str:
         """See ``ports.EventSink``."""
         insert = f"INSERT INTO {self._table} (incident, number, digest, event) VALUES ($1, $2, $3, $4) "  # noqa: S608
-        there = f"SELECT digest FROM {self._table} WHERE incident = $1 AND number = $2"  # noqa: S608
+        select = f"SELECT digest FROM {self._table} WHERE incident = $1 AND number = $2"  # noqa: S608
         row = (event.incident, event.number, event.digest, event.text)
-        async with self._connected() as server:
-            taken = await server.fetchval(f"{insert} ON CONFLICT DO NOTHING RETURNING digest", *row)
-            return str(taken or await server.fetchval(there, *row[:2]))
+        async with self._connect() as connection:
+            inserted = await connection.fetchval(f"{insert} ON CONFLICT DO NOTHING RETURNING digest", *row)
+            return str(inserted or await connection.fetchval(select, *row[:2]))
 
     async def read(self) -> AsyncIterator[KeptEvent]:
         """See ``ports.EventSink``. Pages by primary key: a cursor needs a named statement, which breaks PgBouncer."""
         select = f"SELECT incident, number, event FROM {self._table}"  # noqa: S608
         page = f"ORDER BY incident, number LIMIT {_PAGE_ROWS}"
-        async with self._connected() as server, server.transaction(isolation="repeatable_read", readonly=True):
+        async with self._connect() as server, server.transaction(isolation="repeatable_read", readonly=True):
             rows = await server.fetch(f"{select} {page}")
             while rows:
                 for incident, number, event in rows:
@@ -49,66 +49,67 @@ class Rows:
                 rows = await server.fetch(f"{select} WHERE (incident, number) > ($1, $2) {page}", *rows[-1][:2])
 
     @contextlib.asynccontextmanager
-    async def _connected(self) -> AsyncIterator[Any]:
-        """A connection for a moment: events are few, and passwords may change. Raises ``NotDelivered``."""
+    async def _connect(self) -> AsyncIterator[Any]:
+        """Open a short-lived connection, since events are rare and passwords rotate. Raises ``NotDelivered``."""
         import asyncpg
 
         try:
             password = secret(self._options, "passwordFile") if "passwordFile" in self._options else None
             server = await asyncpg.connect(
-                **connect_arguments(_url(self._options), self._options.get("caFile"), _SECONDS),
+                **connect_arguments(_read_url(self._options), self._options.get("caFile"), _TIMEOUT_SECONDS),
                 password=password,
-                command_timeout=_SECONDS,
+                command_timeout=_TIMEOUT_SECONDS,
                 statement_cache_size=0,  # PgBouncer may give the next statement to another session
             )
         except (ConfigurationError, asyncpg.PostgresError, asyncpg.InterfaceError, OSError, ValueError) as error:
-            raise NotDelivered(_said(error)) from error
+            raise NotDelivered(_format_error(error)) from error
         try:
             yield server
         except (asyncpg.PostgresError, asyncpg.InterfaceError, OSError) as error:
-            raise NotDelivered(_said(error), final=isinstance(error, asyncpg.DataError)) from error
+            raise NotDelivered(_format_error(error), final=isinstance(error, asyncpg.DataError)) from error
         finally:
             with contextlib.suppress(asyncpg.PostgresError, asyncpg.InterfaceError, OSError):
-                await server.close(timeout=_SECONDS)
+                await server.close(timeout=_TIMEOUT_SECONDS)
 
 
-def _said(error: Exception) -> str:
+def _format_error(error: Exception) -> str:
     return f"PostgreSQL: {type(error).__name__}: {error}"[:500]
 
 
-def _url(options: Options) -> str:
-    """Raises ``ConfigurationError`` that does not repeat it: a password may stand in it."""
-    found = secret(options, "urlFile") if "urlFile" in options else options.get("url", "")
+def _read_url(options: Options) -> str:
+    """Return the connection URI. Raises ``ConfigurationError`` without the URI, which may contain a password."""
+    url = secret(options, "urlFile") if "urlFile" in options else options.get("url", "")
     try:
-        parts = urlsplit(found)
-        good = parts.scheme in ("postgresql", "postgres") and bool(parts.path.strip("/")) and parts.port != 0
+        parts = urlsplit(url)
+        valid = parts.scheme in ("postgresql", "postgres") and bool(parts.path.strip("/")) and parts.port != 0
     except ValueError:
-        good = False
-    if not good:
+        valid = False
+    if not valid:
         raise ConfigurationError(
-            "url (or what urlFile holds) must be like postgresql://incidents@db.example:5432/audit?sslmode=verify-full"
+            "url (or the content of urlFile) must be like "
+            "postgresql://incidents@db.example:5432/audit?sslmode=verify-full"
         )
-    return found
+    return url
 
 
 def _table(options: Options) -> str:
-    found = options.get("table", "incident_events")
-    if not _TABLE.fullmatch(found):
-        raise ConfigurationError(f"table is {found!r}; it must be a name such as incident_events or audit.events")
-    return found
+    name = options.get("table", "incident_events")
+    if not _TABLE.fullmatch(name):
+        raise ConfigurationError(f"table is {name!r}; it must be a name such as incident_events or audit.events")
+    return name
 
 
 def _check(options: Options) -> None:
     installed("asyncpg", "postgresql")
-    connect_arguments(_url(options), options.get("caFile"), _SECONDS)
+    connect_arguments(_read_url(options), options.get("caFile"), _TIMEOUT_SECONDS)
     _table(options)
 
 
 _SETTINGS = {
     "url": "the database, as `postgresql://USER@HOST:PORT/DATABASE?sslmode=verify-full`",
-    "urlFile": "a file that holds that address, where it is a secret",
+    "urlFile": "file containing the URL, if the URL is secret",
     "passwordFile": "a file that holds the user's password; read for each event",
-    "caFile": "the CA (PEM) that signed the server's certificate, where it is your own; TLS is then a must",
-    "table": "the table, also as SCHEMA.TABLE; `incident_events` if left out",
+    "caFile": "private CA (PEM) that signed the server's certificate; makes TLS mandatory",
+    "table": "TABLE or SCHEMA.TABLE; defaults to `incident_events`",
 }
 DRIVER: Driver[Rows] = Driver("postgresql", _SETTINGS, Rows, _check, ("url|urlFile",))

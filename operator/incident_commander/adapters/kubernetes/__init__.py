@@ -1,4 +1,4 @@
-"""The API server: where it is, who we are, what it answers."""
+"""The Kubernetes API client."""
 
 from incident_commander.moved import names_of
 

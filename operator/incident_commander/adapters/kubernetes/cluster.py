@@ -16,30 +16,30 @@ from incident_commander.api.kinds import POD, Kind, custom_kind
 from incident_commander.evidence import fields as read
 from incident_commander.ports import Object, PatchType, Propagation
 
-_PAGE = 500
-_LIST_STARTS = 3
-_OFFERED_SECONDS = 600.0
-_MISSING_SECONDS = 30.0
-"""An absent resource is asked for again soon: its CRD may be installed after us."""
+_PAGE_SIZE = 500
+_MAX_LIST_ATTEMPTS = 3
+_DISCOVERY_TTL_SECONDS = 600.0
+_MISSING_TTL_SECONDS = 30.0
+"""Missing resources are cached briefly, because their CRD may be installed after the operator starts."""
 _LOG_HEADROOM = 8
 _DISCOVERY = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList"
-"""All groups in one answer, since Kubernetes 1.30 (KEP-3352)."""
+"""Aggregated discovery, available since Kubernetes 1.30 (KEP-3352)."""
 
 _Objects = list[Object]
 
 
 class KubernetesCluster:
-    """An API server, seen with one identity.
+    """An API server client with one identity.
 
-    Every call has a time-out. Reads are tried again a few times; writes never: whether a lost write was
-    carried out is for the caller to find out by reading. Close with ``close()`` (only the one that connected).
+    Every call has a timeout. Reads are retried. Writes are not: after a lost response, the caller must read the object
+    to learn the outcome. Call ``close()`` only on the client returned by ``connect``.
     """
 
     def __init__(self, transport: Transport, identity: Identity, recent: RecentLists | None = None) -> None:
         self._transport = transport
         self._identity = identity
         self._recent = recent
-        self._offered: dict[str, tuple[float, frozenset[str]]] = {}
+        self._discovery_cache: dict[str, tuple[float, frozenset[str]]] = {}
         self._custom: tuple[float, Sequence[Kind]] | None = None
 
     @classmethod
@@ -62,9 +62,9 @@ class KubernetesCluster:
         impersonate: str | None = None,
         observe: RequestObserver | None = None,
     ) -> KubernetesCluster:
-        """The same API server over the same connections, with another identity.
+        """Return a client with another identity that shares this connection pool.
 
-        ``impersonate`` None keeps the credentials' own user. ``observe`` is told of every request.
+        Without ``impersonate``, the credentials' user applies. ``observe`` is called after every request.
         """
         identity = replace(self._identity, user_agent=user_agent, impersonate=impersonate)
         if observe is not None:
@@ -72,9 +72,9 @@ class KubernetesCluster:
         return KubernetesCluster(self._transport, identity)
 
     def remembering(self, seconds: float, kinds: Collection[Kind] | None = None) -> KubernetesCluster:
-        """The same, whose lists may be that old, unless it wrote something of the kind itself. See ``RecentLists``.
+        """Return a client that caches lists for ``seconds`` and invalidates them on its own writes.
 
-        It also takes the watch's word for an Incident: see ``one_look``.
+        It also reuses the Incident from the latest watch event. See ``RecentLists`` and ``one_look``.
         """
         return KubernetesCluster(self._transport, self._identity, RecentLists(seconds, kinds))
 
@@ -83,28 +83,28 @@ class KubernetesCluster:
         await self._transport.close()
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
-        """One object."""
-        if self._recent is not None and (told := self._recent.told(kind, namespace, name)) is not None:
-            return told
+        """Get an object."""
+        if self._recent is not None and (cached := self._recent.told(kind, namespace, name)) is not None:
+            return cached
         path = kind.path(namespace, name)
         return decode(f"GET {path}", await self._transport.read(self._identity, path))
 
     async def list(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
     ) -> list[Object]:
-        """All objects."""
+        """List the objects that match the selectors."""
         if self._recent is None:
             return await self._list(kind, namespace, labels, fields)
         key = (kind, namespace, labels, fields)
         return await self._recent.get(key, partial(self._list, *key))
 
     async def _list(self, kind: Kind, namespace: str | None, labels: str | None, fields: str | None) -> _Objects:
-        """Started over when the server forgot where the pages were (410).
+        """Read all pages, restarting if the continue token expires (410).
 
-        Without a resourceVersion the server waits, up to 100 ms, until its cache has all that was written, of any kind
-        (apiserver's storage/cacher/progress). ``0`` takes the cache as it is.
+        Without a resourceVersion, the server waits up to 100 ms for its watch cache to catch up (apiserver's
+        storage/cacher/progress). ``0`` skips that wait.
         """
-        query: dict[str, str | int] = {"limit": _PAGE}
+        query: dict[str, str | int] = {"limit": _PAGE_SIZE}
         if self._recent is not None and self._recent.may_lag(kind, namespace):
             query["resourceVersion"] = "0"
         if labels:
@@ -112,7 +112,7 @@ class KubernetesCluster:
         if fields:
             query["fieldSelector"] = fields
         path = kind.path(namespace)
-        for _ in range(_LIST_STARTS):
+        for _ in range(_MAX_LIST_ATTEMPTS):
             try:
                 return [item async for page in self._pages(kind, path, query) for item in page]
             except errors.Conflict as error:
@@ -121,19 +121,19 @@ class KubernetesCluster:
         raise errors.Unavailable(f"GET {path}: the list changed faster than it could be read", reason="Expired")
 
     def follow(self, kind: Kind, *, labels: str = "", metadata_only: bool = False) -> AsyncIterator[News]:
-        """All objects, and then whatever happens to them: see ``following``."""
+        """List the objects and then watch them for changes."""
         return follow(self._transport, self._identity, kind, labels=labels, metadata_only=metadata_only)
 
     async def kind_of(self, resource: str) -> Kind:
-        """The kind that is served as ``plural.group``, in the version that the server prefers. Raises ``NotFound``."""
+        """Resolve ``plural.group`` to a kind in the server's preferred version. Raises ``NotFound``."""
         plural, _, group = resource.partition(".")
         path = "/api/v1"
         if group:
-            answer = decode(f"GET /apis/{group}", await self._transport.read(self._identity, f"/apis/{group}"))
-            path = f"/apis/{answer['preferredVersion']['groupVersion']}"
-        for found in decode(f"GET {path}", await self._transport.read(self._identity, path)).get("resources") or []:
-            if found["name"] == plural:
-                return Kind(group, path.rpartition("/")[2], plural, found["kind"], namespaced=found["namespaced"])
+            response = decode(f"GET /apis/{group}", await self._transport.read(self._identity, f"/apis/{group}"))
+            path = f"/apis/{response['preferredVersion']['groupVersion']}"
+        for entry in decode(f"GET {path}", await self._transport.read(self._identity, path)).get("resources") or []:
+            if entry["name"] == plural:
+                return Kind(group, path.rpartition("/")[2], plural, entry["kind"], namespaced=entry["namespaced"])
         raise errors.NotFound(f"GET {path}: there is no {resource}")
 
     def pages(
@@ -147,22 +147,22 @@ class KubernetesCluster:
         token = ""
         while True:
             page = query if not token else {**query, "continue": token}
-            answer = decode(f"GET {path}", await self._transport.read(self._identity, path, page))
-            found: _Objects = answer.get("items") or []
-            for item in found:
+            response = decode(f"GET {path}", await self._transport.read(self._identity, path, page))
+            items: _Objects = response.get("items") or []
+            for item in items:
                 item.setdefault("apiVersion", kind.api_version)
                 item.setdefault("kind", kind.kind)
-            yield found
-            token = (answer.get("metadata") or {}).get("continue") or ""
+            yield items
+            token = (response.get("metadata") or {}).get("continue") or ""
             if not token:
                 return
 
     async def create(
         self, kind: Kind, namespace: str | None, body: Object, *, dry_run: bool = False, field_manager: str = ""
     ) -> Object:
-        """Create; answers the stored object."""
+        """Create an object and return it as stored."""
         path = kind.path(namespace)
-        content = await self._write(kind, "POST", path, _options(dry_run, field_manager), body)
+        content = await self._write(kind, "POST", path, _build_write_query(dry_run, field_manager), body)
         return decode(f"POST {path}", content)
 
     async def patch(
@@ -177,9 +177,9 @@ class KubernetesCluster:
         dry_run: bool = False,
         field_manager: str = "",
     ) -> Object:
-        """Patch; answers the stored object. A JSON Patch with ``test`` operations that does not apply is a Conflict."""
+        """Patch an object and return it as stored. A failed JSON Patch ``test`` raises ``Conflict``."""
         path = kind.path(namespace, name, subresource)
-        query = _options(dry_run, field_manager)
+        query = _build_write_query(dry_run, field_manager)
         if self._recent is not None:
             self._recent.writes(kind, namespace, name)
         content = await self._write(kind, "PATCH", path, query, body, patch_type.value)
@@ -203,8 +203,8 @@ class KubernetesCluster:
         body = _delete_options(uid, resource_version, dry_run) | {"apiVersion": "v1", "kind": "DeleteOptions"}
         if propagation is not None:
             body["propagationPolicy"] = propagation.value
-        # The server obeys the options; the query is what an audit log without bodies shows of a dry-run.
-        query = _options(dry_run, "")
+        # The server uses the body; the query marks the dry run in audit logs that omit bodies.
+        query = _build_write_query(dry_run, "")
         await self._write(kind, "DELETE", kind.path(namespace, name), query, body)
 
     async def evict(
@@ -223,8 +223,8 @@ class KubernetesCluster:
             "metadata": {"namespace": namespace, "name": pod},
             "deleteOptions": _delete_options(uid, resource_version, dry_run),
         }
-        # The dry-run stands in both places: admission looks at the query, the registry at the options.
-        query = _options(dry_run, "")
+        # Set dryRun twice: admission reads the query, and the registry reads the options.
+        query = _build_write_query(dry_run, "")
         await self._write(POD, "POST", POD.path(namespace, pod, "eviction"), query, body)
 
     async def _write(self, kind: Kind, method: str, path: str, query: Mapping[str, str | int], *body: Any) -> bytes:
@@ -244,10 +244,10 @@ class KubernetesCluster:
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
     ) -> str:
-        """The end of a container's log.
+        """Return the tail of a container's log.
 
-        The server's own byte limit cuts the end off, not the beginning; so more is asked for and cut here. A node that
-        did not send it in time is asked once more; what else it refuses with, it would refuse with again.
+        ``limitBytes`` drops the newest lines, so more is requested and truncated here. A timeout is retried once; other
+        errors would recur.
         """
         query: dict[str, str | int] = {
             "container": container,
@@ -270,49 +270,52 @@ class KubernetesCluster:
         return content[-limit_bytes:].decode("utf-8", "replace")
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:
-        """Whether discovery lists the resource; remembered for some minutes, unless it is to be ``fresh``."""
+        """Return True if discovery lists the resource. ``fresh`` bypasses the cache."""
         name = kind.plural if subresource is None else f"{kind.plural}/{subresource}"
         return name in await self._discover(kind, fresh)
 
     async def _discover(self, kind: Kind, fresh: bool) -> frozenset[str]:
         path = f"/apis/{kind.group}/{kind.version}" if kind.group else f"/api/{kind.version}"
         now = asyncio.get_running_loop().time()
-        known = self._offered.get(path)
-        if known is not None and now < known[0] and not fresh:
-            return known[1]
+        cached = self._discovery_cache.get(path)
+        if cached is not None and now < cached[0] and not fresh:
+            return cached[1]
         try:
-            answer = decode(f"GET {path}", await self._transport.read(self._identity, path))
+            response = decode(f"GET {path}", await self._transport.read(self._identity, path))
         except errors.NotFound:
-            answer = {}
-        names = frozenset(str(entry.get("name")) for entry in answer.get("resources") or [])
-        self._offered[path] = (now + (_OFFERED_SECONDS if kind.plural in names else _MISSING_SECONDS), names)
+            response = {}
+        names = frozenset(str(entry.get("name")) for entry in response.get("resources") or [])
+        self._discovery_cache[path] = (
+            now + (_DISCOVERY_TTL_SECONDS if kind.plural in names else _MISSING_TTL_SECONDS),
+            names,
+        )
         return names
 
     async def custom_kinds(self) -> Sequence[Kind]:
-        """By one request for all that the API server serves, remembered for some minutes."""
+        """Return the custom resource kinds from aggregated discovery, cached for ten minutes."""
         now = asyncio.get_running_loop().time()
         if self._custom is None or now >= self._custom[0]:
             content = await self._transport.read(replace(self._identity, accept=_DISCOVERY), "/apis")
-            found = _custom(decode("GET /apis", content))
-            self._custom = (now + _OFFERED_SECONDS, found)
+            kinds = _custom(decode("GET /apis", content))
+            self._custom = (now + _DISCOVERY_TTL_SECONDS, kinds)
         return self._custom[1]
 
 
 def _custom(discovery: Object) -> tuple[Kind, ...]:
-    """Of each resource that can be listed and has a status, the version that the API server prefers."""
-    found: dict[str, Kind] = {}
+    """Return the preferred version of each listable custom resource with a status subresource."""
+    kinds: dict[str, Kind] = {}
     for group in read.items(discovery, "items"):
         for version in read.items(group, "versions"):
-            named = f"{read.name(group)}/{read.text(version, 'version')}"
+            api_version = f"{read.name(group)}/{read.text(version, 'version')}"
             for entry in read.items(version, "resources"):
                 parts = {read.text(part, "subresource") for part in read.items(entry, "subresources")}
                 plural, kind = read.text(entry, "resource"), read.text(entry, "responseKind", "kind")
                 if "status" not in parts or "list" not in read.words(entry, "verbs"):
                     continue
-                known = custom_kind(named, kind, plural, namespaced=read.text(entry, "scope") == "Namespaced")
-                if known is not None:
-                    found.setdefault(known.resource, known)
-    return tuple(found.values())
+                custom = custom_kind(api_version, kind, plural, namespaced=read.text(entry, "scope") == "Namespaced")
+                if custom is not None:
+                    kinds.setdefault(custom.resource, custom)
+    return tuple(kinds.values())
 
 
 def _delete_options(uid: str | None, resource_version: str | None, dry_run: bool) -> dict[str, Any]:
@@ -325,7 +328,7 @@ def _delete_options(uid: str | None, resource_version: str | None, dry_run: bool
     return options
 
 
-def _options(dry_run: bool, field_manager: str) -> dict[str, str | int]:
+def _build_write_query(dry_run: bool, field_manager: str) -> dict[str, str | int]:
     query: dict[str, str | int] = {}
     if dry_run:
         query["dryRun"] = "All"

@@ -14,5 +14,5 @@ _ESCAPED = str.maketrans({character: f"\\u{ord(character):04x}" for character in
 
 
 def encode(value: Any) -> bytes:
-    """One JSON document. The five characters occur inside of strings only, so they are replaced in all of it."""
+    """Encode a value as Go does. The escaped characters occur only in strings, so global replacement is safe."""
     return json.dumps(value, ensure_ascii=False, separators=(",", ":")).translate(_ESCAPED).encode()

@@ -1,4 +1,4 @@
-"""From an API server's answer to the project's errors. Pure."""
+"""Mapping of API server responses to ``ClusterError`` types."""
 
 from __future__ import annotations
 
@@ -10,27 +10,27 @@ from incident_commander import errors
 from incident_commander.api.names import GROUP
 
 _DEFAULT_RETRY_SECONDS = 1.0
-_LONGEST_MESSAGE = 1000
+_MAX_MESSAGE_LENGTH = 1000
 _UNAPPLIED_PATCH = "the server rejected our request due to an error in our request"
-"""All that kube-apiserver says of a JSON Patch that did not apply: a failed ``test`` and a missing path look alike."""
+"""The kube-apiserver message for any failed JSON Patch, whether a ``test`` failed or a path is missing."""
 
 
 def error_from_answer(
     request: str, status: int, headers: Mapping[str, str], body: bytes, *, guarded: bool = False
 ) -> errors.ClusterError:
-    """The error for an HTTP status of 400 or more.
+    """Return the error for an HTTP status of 400 or higher.
 
-    ``request`` is shown in the message ("PATCH /apis/..."). ``guarded`` says that the request was a JSON Patch
-    with ``test`` operations: where the server could not apply it, the object is not what the caller looked at.
+    ``request`` prefixes the message ("PATCH /apis/..."). ``guarded`` marks a JSON Patch with ``test`` operations, whose
+    failure means that the object changed since it was read.
     """
-    said = status_object(body)
-    reason = str(said.get("reason") or "Unknown")
-    message = f"{request}: {status} {reason}: {_message(said, body)}"
-    if status == 429 and _names_cause(said, "DisruptionBudget"):
+    api_status = status_object(body)
+    reason = str(api_status.get("reason") or "Unknown")
+    message = f"{request}: {status} {reason}: {_message(api_status, body)}"
+    if status == 429 and _has_cause(api_status, "DisruptionBudget"):
         return errors.DisruptionRefused(message)
     if status == 429 or (status == 503 and "Retry-After" in headers):
-        return errors.Throttled(message, retry_after=_retry_after(headers, said))
-    if status == 404 and not said and f"/apis/{GROUP}/" in request:
+        return errors.Throttled(message, retry_after=_retry_after(headers, api_status))
+    if status == 404 and not api_status and f"/apis/{GROUP}/" in request:
         return errors.NotFound(f"{message}; its CRD is not installed: incident-commander crds apply")
     if status == 404:
         return errors.NotFound(message)
@@ -42,42 +42,42 @@ def error_from_answer(
         return errors.Forbidden(message, status=status, reason=reason)
     if status >= 500:
         return errors.Unavailable(message, status=status, reason=reason)
-    if guarded and _patch_did_not_apply(said):
+    if guarded and _patch_did_not_apply(api_status):
         return errors.Conflict(message, status=status, reason="PreconditionFailed")
     return errors.Invalid(message, status=status, reason=reason)
 
 
-def _patch_did_not_apply(said: Mapping[str, Any]) -> bool:
-    message = str(said.get("message", ""))
+def _patch_did_not_apply(api_status: Mapping[str, Any]) -> bool:
+    message = str(api_status.get("message", ""))
     return _UNAPPLIED_PATCH in message or ("testing" in message and "failed" in message)
 
 
-def _names_cause(said: Mapping[str, Any], reason: str) -> bool:
-    """Whether ``Status.details.causes`` names it."""
-    details = said.get("details")
+def _has_cause(api_status: Mapping[str, Any], reason: str) -> bool:
+    """Return True if ``Status.details.causes`` includes the reason."""
+    details = api_status.get("details")
     causes = details.get("causes") if isinstance(details, dict) else None
     return any(isinstance(cause, dict) and cause.get("reason") == reason for cause in causes or ())
 
 
 def status_object(body: bytes) -> dict[str, Any]:
-    """The ``Status`` that the API server itself answers a refusal with; empty for what others say through it."""
+    """Parse a ``Status`` object. Return an empty dict for other bodies, such as proxied responses."""
     try:
-        said = json.loads(body)
+        document = json.loads(body)
     except ValueError:
         return {}
-    return said if isinstance(said, dict) and said.get("kind") == "Status" else {}
+    return document if isinstance(document, dict) and document.get("kind") == "Status" else {}
 
 
-def _message(said: Mapping[str, Any], body: bytes) -> str:
-    text = str(said.get("message") or body.decode("utf-8", "replace").strip() or "no message")
-    return text if len(text) <= _LONGEST_MESSAGE else text[:_LONGEST_MESSAGE] + "…"
+def _message(api_status: Mapping[str, Any], body: bytes) -> str:
+    text = str(api_status.get("message") or body.decode("utf-8", "replace").strip() or "no message")
+    return text if len(text) <= _MAX_MESSAGE_LENGTH else text[:_MAX_MESSAGE_LENGTH] + "…"
 
 
-def _retry_after(headers: Mapping[str, str], said: Mapping[str, Any]) -> float:
-    """Seconds; the header's HTTP-date form, which kube-apiserver never sends, counts as the default."""
-    details = said.get("details")
-    named = headers.get("Retry-After") or (details.get("retryAfterSeconds") if isinstance(details, dict) else None)
+def _retry_after(headers: Mapping[str, str], api_status: Mapping[str, Any]) -> float:
+    """Return the retry delay in seconds. An HTTP date, which kube-apiserver never sends, gives the default."""
+    details = api_status.get("details")
+    value = headers.get("Retry-After") or (details.get("retryAfterSeconds") if isinstance(details, dict) else None)
     try:
-        return max(0.0, float(named)) if named is not None else _DEFAULT_RETRY_SECONDS
+        return max(0.0, float(value)) if value is not None else _DEFAULT_RETRY_SECONDS
     except (TypeError, ValueError):
         return _DEFAULT_RETRY_SECONDS

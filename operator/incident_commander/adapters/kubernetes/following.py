@@ -1,4 +1,4 @@
-"""One kind of objects, listed and then watched for as long as one likes.
+"""The list-and-watch loop for one kind.
 
 Sources: kubernetes.io "Kubernetes API Concepts", "Efficient detection of changes", "Watch bookmarks" and
 "Metadata-only fetches".
@@ -18,25 +18,25 @@ from incident_commander.errors import Conflict, Throttled, Unavailable
 from incident_commander.ports import Object
 
 METADATA_ONLY = "application/json;as=PartialObjectMetadata{};g=meta.k8s.io;v=v1"
-_PAGE = 50
-"""A ConfigMap may have a megabyte."""
+_PAGE_SIZE = 50
+"""Pages are small because a ConfigMap can be 1 MiB."""
 _WATCH_SECONDS = 300
 _GONE = 410
-_PAUSE_SECONDS, _LONGEST_PAUSE_SECONDS = 1.0, 30.0
+_PAUSE_SECONDS, _MAX_BACKOFF_SECONDS = 1.0, 30.0
 
 
 class Happened(enum.StrEnum):
-    """What is told of some objects."""
+    """The type of a list or watch event."""
 
     LISTED = "Listed"
     ALL_LISTED = "AllListed"
-    """Whatever was not listed before it does not exist."""
+    """The list is complete; objects that were not listed do not exist."""
     CHANGED = "Changed"
     DELETED = "Deleted"
 
 
 class News(NamedTuple):
-    """What happened to which objects."""
+    """A list or watch event and its objects."""
 
     what: Happened
     objects: Sequence[Object] = ()
@@ -45,29 +45,33 @@ class News(NamedTuple):
 async def follow(
     transport: Transport, identity: Identity, kind: Kind, *, labels: str = "", metadata_only: bool = False
 ) -> AsyncIterator[News]:
-    """Never ends. Raises the ``ClusterError`` of a list that does not succeed; whatever ends a watch is waited out."""
+    """List and watch indefinitely. A failed list raises ``ClusterError``; interrupted watches resume with backoff."""
     lists = replace(identity, accept=METADATA_ONLY.format("List")) if metadata_only else identity
     watches = replace(identity, accept=METADATA_ONLY.format("")) if metadata_only else identity
-    selected = {"labelSelector": labels} if labels else {}
+    selector = {"labelSelector": labels} if labels else {}
     while True:
         token, since = "", ""
         try:
             while token or not since:
-                query: dict[str, str | int] = {"limit": _PAGE, **selected, **({"continue": token} if token else {})}
-                answer = decode(f"GET {kind.path()}", await transport.read(lists, kind.path(), query))
-                meta = answer.get("metadata") or {}
+                query: dict[str, str | int] = {
+                    "limit": _PAGE_SIZE,
+                    **selector,
+                    **({"continue": token} if token else {}),
+                }
+                page = decode(f"GET {kind.path()}", await transport.read(lists, kind.path(), query))
+                meta = page.get("metadata") or {}
                 token, since = meta.get("continue") or "", str(meta.get("resourceVersion") or "0")
-                yield News(Happened.LISTED, answer.get("items") or [])
+                yield News(Happened.LISTED, page.get("items") or [])
         except Conflict as error:
             if error.status != _GONE:
                 raise
             raise Unavailable(f"GET {kind.path()}: changed faster than it could be listed", reason="Expired") from error
         yield News(Happened.ALL_LISTED)
-        pause = _PAUSE_SECONDS
+        backoff = _PAUSE_SECONDS
         while since:
             try:
-                async for event in _watch(transport, watches, kind, {**selected, "resourceVersion": since}):
-                    pause = _PAUSE_SECONDS
+                async for event in _watch(transport, watches, kind, {**selector, "resourceVersion": since}):
+                    backoff = _PAUSE_SECONDS
                     obj: Object = event.get("object") or {}
                     if event.get("type") == "ERROR":
                         since = "" if obj.get("code") == _GONE else since
@@ -79,14 +83,14 @@ async def follow(
                 since = "" if error.status == _GONE else since
             except (Throttled, Unavailable):
                 pass
-            await asyncio.sleep(pause)
-            pause = min(2 * pause, _LONGEST_PAUSE_SECONDS)
+            await asyncio.sleep(backoff)
+            backoff = min(2 * backoff, _MAX_BACKOFF_SECONDS)
 
 
 async def _watch(
-    transport: Transport, identity: Identity, kind: Kind, chosen: Mapping[str, str]
+    transport: Transport, identity: Identity, kind: Kind, parameters: Mapping[str, str]
 ) -> AsyncIterator[Object]:
     query: dict[str, str | int] = {"watch": 1, "allowWatchBookmarks": "true", "timeoutSeconds": _WATCH_SECONDS}
-    async for line in transport.stream(identity, kind.path(), {**query, **chosen}):
+    async for line in transport.stream(identity, kind.path(), {**query, **parameters}):
         if line.strip():
             yield decode(f"GET {kind.path()}", line)

@@ -1,4 +1,4 @@
-"""What an HTTP endpoint answered: told apart from ``reach``, so that who only looks at it loads no HTTP client."""
+"""The response type of ``service_proxy``, importable without loading an HTTP client."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class Reached:
-    """An answer. ``through`` is ``directly`` or ``through the API server``."""
+    """An HTTP response. ``through`` is ``directly`` or ``through the API server``."""
 
     status: int
     body: bytes

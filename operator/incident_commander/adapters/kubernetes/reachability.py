@@ -1,4 +1,4 @@
-"""Whether the API server answers, by the requests that are made anyway: told when it stops, and when it is back."""
+"""Logging of API server outages and recoveries, based on regular requests."""
 
 from __future__ import annotations
 
@@ -7,37 +7,37 @@ from collections.abc import Callable
 import structlog
 
 SLOW_SECONDS = 1.0
-"""A request that got no answer for so long says enough; a quick one may be a connection that was cut while idle."""
+"""One failure this slow indicates an outage. A fast failure may be just a closed idle connection."""
 _log = structlog.get_logger("incident_commander.adapters.answering")
 
 
 class Answering:
-    """A ``kube_transport.Listener`` of one process. ``clock`` answers seconds that only ever grow."""
+    """A ``transport.Listener`` that tracks API server reachability. ``clock`` must be monotonic."""
 
     def __init__(self, clock: Callable[[], float]) -> None:
         self._clock = clock
-        self._answered = 0.0
-        """When the last answer came."""
+        self._last_response_at = 0.0
+        """Time of the last response."""
         self._failed = 0
-        """Requests without an answer since then."""
-        self._since: float | None = None
-        """Since when it is told that there are no answers."""
+        """Failed requests since the last response."""
+        self._outage_start: float | None = None
+        """Start of the logged outage, if any."""
 
     def heard(self, problem: str, seconds: float) -> None:
-        """A request ended after ``seconds``; ``problem`` is empty where an answer came, whatever it said."""
+        """Record a finished request. ``problem`` is empty if any HTTP response arrived."""
         now = self._clock()
         if not problem:
-            if self._since is not None:
-                _log.info("The API server answers again", after_seconds=round(now - self._since, 1))
-            self._answered, self._failed, self._since = now, 0, None
+            if self._outage_start is not None:
+                _log.info("The API server is reachable again", after_seconds=round(now - self._outage_start, 1))
+            self._last_response_at, self._failed, self._outage_start = now, 0, None
             return
-        if self._answered > now - seconds:
-            return  # others were answered meanwhile
+        if self._last_response_at > now - seconds:
+            return  # another request succeeded in the meantime
         self._failed += 1
-        if self._since is None and (seconds >= SLOW_SECONDS or self._failed > 1):
-            self._since = now - seconds
+        if self._outage_start is None and (seconds >= SLOW_SECONDS or self._failed > 1):
+            self._outage_start = now - seconds
             _log.warning(
-                "The API server does not answer; nothing is decided or written until it does",
+                "The API server is unreachable; decisions and writes are paused",
                 reason=problem,
                 for_seconds=round(seconds, 1),
             )

@@ -1,4 +1,4 @@
-"""Whether a process can do its work: the API server answers now, and knows Incidents."""
+"""The readiness check: the API server is reachable and serves the Incident CRD."""
 
 from __future__ import annotations
 
@@ -10,34 +10,34 @@ from incident_commander.errors import ClusterError
 from incident_commander.ports import Clock, Cluster
 
 ANSWER_SECONDS = 2.0
-"""Less than a probe waits, so that it gets to hear the reason."""
-_REMEMBERED = timedelta(seconds=2)
-MISSING = "the API server does not know Incidents; install their CRDs: incident-commander crds apply"
+"""Shorter than the probe timeout, so that the probe receives the failure reason."""
+_CACHE_TTL = timedelta(seconds=2)
+MISSING = "the Incident CRD is not installed; run: incident-commander crds apply"
 
 
 class Readiness:
-    """Asks when it is asked, at most every two seconds: no load where nobody looks, no old answer where one does."""
+    """An on-demand readiness check whose result is cached for two seconds."""
 
     def __init__(self, cluster: Cluster, clock: Clock) -> None:
         self._cluster = cluster
         self._clock = clock
-        self._asking = asyncio.Lock()
-        self._known: tuple[datetime, str] | None = None
+        self._lock = asyncio.Lock()
+        self._cached: tuple[datetime, str] | None = None
 
     async def trouble(self) -> str:
-        """Empty when all is well, else what is wrong."""
-        async with self._asking:
+        """Return why the process is not ready, or an empty string if it is."""
+        async with self._lock:
             now = self._clock.now()
-            if self._known is None or now - self._known[0] > _REMEMBERED:
-                self._known = (now, await self._ask())
-            return self._known[1]
+            if self._cached is None or now - self._cached[0] > _CACHE_TTL:
+                self._cached = (now, await self._check())
+            return self._cached[1]
 
-    async def _ask(self) -> str:
+    async def _check(self) -> str:
         try:
             async with asyncio.timeout(ANSWER_SECONDS):
-                known = await self._cluster.offers(INCIDENT, fresh=True)
+                installed = await self._cluster.offers(INCIDENT, fresh=True)
         except TimeoutError:
-            return f"the API server does not answer within {ANSWER_SECONDS:g} s"
+            return f"the API server did not respond within {ANSWER_SECONDS:g} s"
         except ClusterError as error:
-            return f"the API server does not answer: {error}"
-        return "" if known else MISSING
+            return f"the API server is unavailable: {error}"
+        return "" if installed else MISSING

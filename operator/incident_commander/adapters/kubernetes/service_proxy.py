@@ -17,33 +17,34 @@ from incident_commander.adapters.prometheus.access import PrometheusAccess
 from incident_commander.adapters.proxy import environment_proxy
 
 NOT_FROM_HERE = "NotFromHere"
-"""Reason of ``errors.Unavailable``: nobody could ask from inside of the cluster. The service may well be there."""
+"""``errors.Unavailable`` reason: this client has no route to the service, which may still be healthy."""
 
 _TIMEOUT = aiohttp.ClientTimeout(total=10, connect=3)
 _REDIRECTS = (301, 302, 303, 307, 308)
-_LARGEST = 4 * 1024 * 1024
+_MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 _SERVICE = re.compile(r"^(?P<name>[a-z0-9-]+)\.(?P<namespace>[a-z0-9-]+)(\.svc(\.[a-z0-9.-]+)?)?$")
 _POD = re.compile(r"^(?P<name>[a-z0-9.-]+)\.(?P<namespace>[a-z0-9-]+)\.pod$")
 
 
 class Reach:
-    """GET only; of redirects one that stays with the same server."""
+    """A GET-only HTTP client that follows at most one same-origin redirect."""
 
     def __init__(self, transport: Transport, user_agent: str) -> None:
         self._transport = transport
         self._identity = Identity(user_agent=user_agent)
 
     async def get(self, url: str, access: PrometheusAccess | None = None) -> Reached:
-        """Any status of the service is an answer, 401 too.
+        """GET a URL directly or through the API server, and return the response whatever its status.
 
-        ``access`` is for a Prometheus that wants a login or headers. The API server takes ``Authorization`` for itself
-        (``apiserver/pkg/endpoints/filters/authentication.go``): through it, headers arrive and a token never does.
-        Raises ``errors.Unavailable``, which names both ways when neither works; its reason is ``NOT_FROM_HERE`` unless
-        the API server itself found nobody there.
+        ``access`` supplies Prometheus credentials and headers. The API server forwards headers except ``Authorization``
+        (``apiserver/pkg/endpoints/filters/authentication.go``).
+
+        Raises ``errors.Unavailable`` if both routes fail. The reason is ``NOT_FROM_HERE`` unless the API server itself
+        could not reach the service.
         """
         headers = await asyncio.to_thread(access.read_headers) if access is not None else {}
         try:
-            return await self._directly(url, access, headers)
+            return await self._get_directly(url, access, headers)
         except (aiohttp.ClientError, OSError, ValueError) as error:
             # Names of Services resolve in the cluster only.
             direct = str(error) or type(error).__name__
@@ -58,32 +59,32 @@ class Reach:
                 f"{url}: directly: {direct}; through the API server: {error}",
                 reason=NOT_FROM_HERE if error.status in (0, 401, 403) else error.reason,
             ) from error
-        return Reached(status, body[:_LARGEST], "through the API server")
+        return Reached(status, body[:_MAX_RESPONSE_BYTES], "through the API server")
 
-    async def _directly(self, url: str, access: PrometheusAccess | None, headers: dict[str, str]) -> Reached:
+    async def _get_directly(self, url: str, access: PrometheusAccess | None, headers: dict[str, str]) -> Reached:
         tls = access.tls() if access is not None and (access.ca_file or access.ca) else True
         async with aiohttp.ClientSession(timeout=_TIMEOUT, headers=headers) as session:
             get = partial(session.get, ssl=tls, proxy=environment_proxy(url), allow_redirects=False)
-            answer = await get(url)
-            moved = answer.url.join(URL(answer.headers.get("Location", "")))
-            if answer.status in _REDIRECTS and moved.origin() == answer.url.origin():
-                answer.release()
-                answer = await get(moved)
-            async with answer:
-                return Reached(answer.status, await body_of(answer, _LARGEST), "directly")
+            response = await get(url)
+            location = response.url.join(URL(response.headers.get("Location", "")))
+            if response.status in _REDIRECTS and location.origin() == response.url.origin():
+                response.release()
+                response = await get(location)
+            async with response:
+                return Reached(response.status, await body_of(response, _MAX_RESPONSE_BYTES), "directly")
 
 
 def proxy_path(url: str) -> str | None:
-    """The API server's path to a Service's URL, such as ``http://prometheus.monitoring.svc:9090/-/ready``; or None.
+    """Return the API server proxy path for a Service URL, or None for other URLs.
 
-    ``http://NAME.NAMESPACE.pod:8081/`` is a pod.
+    Accepts ``http://prometheus.monitoring.svc:9090/-/ready`` and, for a pod, ``http://NAME.NAMESPACE.pod:8081/``.
     """
     address = URL(url)
     pod = _POD.match(address.host or "")
-    found = pod or _SERVICE.match(address.host or "")
-    if found is None or address.scheme not in ("http", "https"):
+    match = pod or _SERVICE.match(address.host or "")
+    if match is None or address.scheme not in ("http", "https"):
         return None
-    name = f"{address.scheme}:{found['name']}:{address.port}"
+    name = f"{address.scheme}:{match['name']}:{address.port}"
     query = f"?{address.raw_query_string}" if address.raw_query_string else ""
     plural = "pods" if pod else "services"
-    return f"/api/v1/namespaces/{found['namespace']}/{plural}/{name}/proxy{address.raw_path}{query}"
+    return f"/api/v1/namespaces/{match['namespace']}/{plural}/{name}/proxy{address.raw_path}{query}"

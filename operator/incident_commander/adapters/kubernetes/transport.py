@@ -1,7 +1,7 @@
-"""HTTP to the API server: where it is, who we are, time-outs, and retries of reads.
+"""HTTP transport to the API server: authentication, timeouts and read retries.
 
-Credentials come from ``kubernetes.aio.config`` (kubeconfig with any of its login ways, or the pod's
-ServiceAccount); the typed models of that package are never loaded, which halves a process.
+Credentials come from ``kubernetes.aio.config``. That package's typed models are never imported, which halves memory
+use.
 """
 
 from __future__ import annotations
@@ -31,57 +31,57 @@ _READ_TIMEOUT = aiohttp.ClientTimeout(total=15, connect=5)
 _WRITE_TIMEOUT = aiohttp.ClientTimeout(total=30, connect=5)
 """Admission webhooks may hold a write for up to 30 s; giving up earlier would leave its outcome unknown."""
 _WATCH_TIMEOUT = aiohttp.ClientTimeout(total=None, connect=5, sock_read=120)
-"""The API server sends a bookmark about once a minute where nothing happens."""
+"""The API server sends a bookmark about once a minute on an idle watch."""
 _READ_ATTEMPTS = 3
 _FIRST_BACKOFF_SECONDS = 0.2
-_LONGEST_BACKOFF_SECONDS = 5.0
-_JUST_BACK_SECONDS = 10.0
-"""A server that was away for us may have just started, and not have read its roles yet: it refuses everybody then.
+_MAX_BACKOFF_SECONDS = 5.0
+_RESTART_GRACE_SECONDS = 10.0
+"""A restarted API server returns 403 until it has loaded its RBAC roles.
 https://github.com/kubernetes/kubernetes/blob/master/plugin/pkg/auth/authorizer/rbac/rbac.go"""
 _POOL_SIZE = 64
-_READS_AT_ONCE, _PATIENCE_SECONDS = 12, 0.25
-"""More of them open connections, unless those before them take long."""
+_MAX_CONCURRENT_READS, _MAX_QUEUE_SECONDS = 12, 0.25
+"""Further reads wait this long for a free connection before opening a new one."""
 _IDLE_SECONDS = 60
-"""Until a connection is closed. The API server does so after 90 s (apiserver's server/secure_serving.go)."""
-_UNUSABLE = (ConfigException, OSError, ValueError, TypeError)
-"""What the client library raises of credentials."""
+"""Keep-alive timeout, below the API server's 90 s (apiserver's server/secure_serving.go)."""
+_CREDENTIAL_ERRORS = (ConfigException, OSError, ValueError, TypeError)
+"""Exceptions that the client library raises for invalid credentials."""
 
 RequestObserver = Callable[[str, int, float], None]
-"""Told of each finished HTTP request: method, status (0 when none came), seconds."""
+"""Called after each request with the method, status (0 without a response) and duration in seconds."""
 Listener = Callable[[str, float], None]
-"""Told of each exchange that we did not give up: why no answer came (empty: one did), and after how many seconds."""
+"""Called after each uncancelled request with the connection error (empty if none) and duration in seconds."""
 
 
 @dataclass(frozen=True, slots=True)
 class Credentials:
-    """Where the API server is and how to log in: for a library that has its own HTTP client."""
+    """Connection details for libraries that have their own HTTP client."""
 
     server: str
     authorization: str
     """Value of the header, for example ``Bearer ...``; empty with a client certificate."""
     tls: ClientTls
     proxy: str | None
-    """The kubeconfig's; without one the environment's count."""
+    """The kubeconfig's proxy. If None, the proxy environment variables apply."""
 
 
-def _unobserved(method: str, status: int, seconds: float) -> None:
-    """Nobody counts."""
+def _ignore_request(method: str, status: int, seconds: float) -> None:
+    """Do nothing; the default ``RequestObserver``."""
 
 
-def _unheard(problem: str, seconds: float) -> None:
-    """Nobody listens."""
+def _ignore_outcome(problem: str, seconds: float) -> None:
+    """Do nothing; the default ``Listener``."""
 
 
 @dataclass(frozen=True, slots=True)
 class Identity:
-    """Whose requests these are. ``impersonate`` is a user name, e.g. ``system:serviceaccount:ns:name``.
+    """The client identity and ``Accept`` header for requests.
 
-    ``accept``: how objects are to be sent.
+    ``impersonate`` is a user name such as ``system:serviceaccount:ns:name``.
     """
 
     user_agent: str = "incident-commander"
     impersonate: str | None = None
-    observe: RequestObserver = _unobserved
+    observe: RequestObserver = _ignore_request
     accept: str = "application/json"
 
 
@@ -93,9 +93,9 @@ class Transport:
         self._reload = reload
         self._tls = _tls(configuration)
         self._connections: aiohttp.ClientSession | None = None
-        self._lanes = Lanes(_READS_AT_ONCE, _PATIENCE_SECONDS)
-        self.listener: Listener = _unheard
-        self._away_at = -_JUST_BACK_SECONDS
+        self._read_limit = Lanes(_MAX_CONCURRENT_READS, _MAX_QUEUE_SECONDS)
+        self.listener: Listener = _ignore_outcome
+        self._unreachable_at = -_RESTART_GRACE_SECONDS
 
     @classmethod
     async def connect(cls, kubeconfig: str | None = None, context: str | None = None) -> Transport:
@@ -115,20 +115,20 @@ class Transport:
                     f"this looks like a pod (KUBERNETES_SERVICE_HOST is set), but its ServiceAccount cannot be used: "
                     f"{error}. Set automountServiceAccountToken: true, or name a file with --kubeconfig"
                 ) from error
-        # Chosen once: whoever changes the current context later does not send a running process to another cluster.
+        # Pin the context, so that switching current-context cannot redirect a running process to another cluster.
         name = Kubeconfig.read(where).context_name(context)
 
         async def load() -> None:
-            chosen = Kubeconfig.read(where).only(name)
-            await load_kube_config_from_dict(chosen, client_configuration=configuration)
-            program = chosen["users"][0]["user"].get("exec")
-            if program and not configuration.api_key and not configuration.cert_file:
-                raise ConfigException(f"{program.get('command')} gave no credentials")
+            config = Kubeconfig.read(where).only(name)
+            await load_kube_config_from_dict(config, client_configuration=configuration)
+            plugin = config["users"][0]["user"].get("exec")
+            if plugin and not configuration.api_key and not configuration.cert_file:
+                raise ConfigException(f"{plugin.get('command')} gave no credentials")
 
         try:
             await load()
             return cls(configuration, load)
-        except _UNUSABLE as error:
+        except _CREDENTIAL_ERRORS as error:
             raise errors.ConfigurationError(
                 f"no API server: kubeconfig {where} cannot be used with context {name} ({error}). Set KUBECONFIG or "
                 "--kubeconfig to a file that kubectl accepts, or run in a pod with a ServiceAccount"
@@ -140,40 +140,40 @@ class Transport:
             await self._connections.close()
 
     async def credentials(self) -> Credentials:
-        """Fresh ones: a token that was rotated or has run out is read again."""
-        await self._log_in_again()
-        found = self._configuration
+        """Reload and return the credentials, picking up rotated tokens."""
+        await self._reload_credentials()
+        config = self._configuration
         return Credentials(
-            server=str(found.host),
+            server=str(config.host),
             authorization=await self._authorization(),
-            tls=_tls(found),
-            proxy=found.proxy,
+            tls=_tls(config),
+            proxy=config.proxy,
         )
 
     async def read(self, identity: Identity, path: str, query: Mapping[str, str | int] | None = None) -> bytes:
-        """GET, tried again (with jitter) when the server is throttling, away, or back for moments and refuses us.
+        """GET with jittered retries on throttling, unavailability, or a 403 just after an outage.
 
-        A ``Retry-After`` that is longer than we would wait is left to the caller.
+        Raises ``Throttled`` if ``Retry-After`` exceeds the maximum backoff.
         """
         delay = _FIRST_BACKOFF_SECONDS
         for _ in range(_READ_ATTEMPTS - 1):
             try:
                 return await self._get(identity, path, query)
             except errors.Throttled as error:
-                if error.retry_after > _LONGEST_BACKOFF_SECONDS:
+                if error.retry_after > _MAX_BACKOFF_SECONDS:
                     raise
                 delay = max(delay, error.retry_after)
             except errors.Unavailable:
                 pass
             except errors.Forbidden:
-                if _now() - self._away_at > _JUST_BACK_SECONDS:
+                if _now() - self._unreachable_at > _RESTART_GRACE_SECONDS:
                     raise
             await asyncio.sleep(delay * random.uniform(1.0, 1.5))
-            delay = min(delay * 4, _LONGEST_BACKOFF_SECONDS)
+            delay = min(delay * 4, _MAX_BACKOFF_SECONDS)
         return await self._get(identity, path, query)
 
     async def _get(self, identity: Identity, path: str, query: Mapping[str, str | int] | None) -> bytes:
-        async with self._lanes:
+        async with self._read_limit:
             return await self.send(identity, "GET", path, query)
 
     async def send(
@@ -185,30 +185,30 @@ class Transport:
         body: Any = None,
         content_type: str = "application/json",
     ) -> bytes:
-        """One request, once (twice where the first was refused for stale credentials). Raises a ClusterError."""
-        answer = await self._exchange(identity, method, path, query, body, content_type)
-        if answer[0] == 401 and self._reload is not None:
-            # A kubeconfig's login program hands out tokens of some minutes; 401 means that nothing was done.
-            await self._log_in_again()
-            answer = await self._exchange(identity, method, path, query, body, content_type)
-        status, headers, content = answer
+        """Send a request, retrying only after refreshing expired credentials. Raises ``ClusterError``."""
+        response = await self._exchange(identity, method, path, query, body, content_type)
+        if response[0] == 401 and self._reload is not None:
+            # Exec plugin tokens are short-lived. A 401 request was not processed, so retrying is safe.
+            await self._reload_credentials()
+            response = await self._exchange(identity, method, path, query, body, content_type)
+        status, headers, content = response
         if status >= 400:
             guarded = isinstance(body, list) and any(isinstance(op, dict) and op.get("op") == "test" for op in body)
             raise error_from_answer(f"{method} {path}", status, headers, content, guarded=guarded)
         return content
 
     async def ask(self, identity: Identity, path: str, headers: Mapping[str, str]) -> tuple[int, bytes]:
-        """GET of what stands behind the API server: its status and answer, whatever they are.
+        """GET a proxied path and return the backend's status and body.
 
-        Raises a ClusterError where the API server itself refuses, or finds nobody there.
+        Raises ``ClusterError`` if the API server rejects the request or cannot reach the backend.
         """
-        status, answered, content = await self._exchange(identity, "GET", path, None, None, "", headers)
+        status, response_headers, content = await self._exchange(identity, "GET", path, None, None, "", headers)
         if status >= 400 and status_object(content):
-            raise error_from_answer(f"GET {path}", status, answered, content)
+            raise error_from_answer(f"GET {path}", status, response_headers, content)
         return status, content
 
     async def stream(self, identity: Identity, path: str, query: Mapping[str, str | int]) -> AsyncIterator[bytes]:
-        """The lines of a watch, until the server ends it. Raises a ClusterError."""
+        """Yield the lines of a watch until the server closes it. Raises ``ClusterError``."""
         url = self._configuration.host + path + "?" + urlencode(query)
         try:
             async with self._session().get(
@@ -216,25 +216,27 @@ class Transport:
             ) as response:
                 if response.status >= 400:
                     if response.status == 401:
-                        await self._log_in_again()
-                    answer = bytes(await response.read())
-                    raise error_from_answer(f"GET {path}", response.status, response.headers, answer)
+                        await self._reload_credentials()
+                    body = bytes(await response.read())
+                    raise error_from_answer(f"GET {path}", response.status, response.headers, body)
                 rest = b""
-                async for piece in response.content.iter_any():
-                    *lines, rest = (rest + piece).split(b"\n") if b"\n" in piece else (rest + piece,)
+                async for chunk in response.content.iter_any():
+                    *lines, rest = (rest + chunk).split(b"\n") if b"\n" in chunk else (rest + chunk,)
                     for line in lines:
                         yield line
         except (aiohttp.ClientError, OSError) as error:
-            self._away_at = _now()
+            self._unreachable_at = _now()
             raise errors.Unavailable(f"GET {path}: {type(error).__name__}: {error}", status=0) from error
 
-    async def _log_in_again(self) -> None:
-        """Raises ``Unavailable``: a kubeconfig that is being written may be whole at the next try."""
+    async def _reload_credentials(self) -> None:
+        """Reload credentials. Raises the retryable ``Unavailable``, since the kubeconfig may be partly written."""
         if self._reload is not None:
             try:
                 await self._reload()
-            except (errors.ConfigurationError, *_UNUSABLE) as error:
-                raise errors.Unavailable(f"logging in again: {error}", status=0, reason="NoCredentials") from error
+            except (errors.ConfigurationError, *_CREDENTIAL_ERRORS) as error:
+                raise errors.Unavailable(
+                    f"cannot reload credentials: {error}", status=0, reason="NoCredentials"
+                ) from error
 
     async def _authorization(self) -> str:
         return (await self._configuration.get_api_key_with_prefix("BearerToken") or "").strip()
@@ -263,9 +265,9 @@ class Transport:
         query: Mapping[str, str | int] | None,
         body: Any,
         content_type: str,
-        others: Mapping[str, str] = MappingProxyType({}),
+        extra_headers: Mapping[str, str] = MappingProxyType({}),
     ) -> tuple[int, Mapping[str, str], bytes]:
-        headers = {**others, **await self._headers(identity)}
+        headers = {**extra_headers, **await self._headers(identity)}
         if content_type:
             headers["Content-Type"] = content_type
         url = self._configuration.host + path + ("?" + urlencode(query) if query else "")
@@ -283,11 +285,11 @@ class Transport:
             self.listener("", _now() - started)
             return status, response.headers, content
         except (aiohttp.ClientError, OSError) as error:
-            late = isinstance(error, TimeoutError)
-            problem = f"{method} {path}: " + ("no answer in time" if late else f"{type(error).__name__}: {error}")
+            timed_out = isinstance(error, TimeoutError)
+            problem = f"{method} {path}: " + ("request timed out" if timed_out else f"{type(error).__name__}: {error}")
             self.listener(problem, _now() - started)
-            self._away_at = _now() if not late else self._away_at
-            raise errors.Unavailable(problem, status=0, reason="Timeout" if late else "NoAnswer") from error
+            self._unreachable_at = _now() if not timed_out else self._unreachable_at
+            raise errors.Unavailable(problem, status=0, reason="Timeout" if timed_out else "NoAnswer") from error
         finally:
             identity.observe(method, status, _now() - started)
 
@@ -297,20 +299,20 @@ def _now() -> float:
 
 
 def _tls(configuration: Configuration) -> ClientTls:
-    found = ClientTls(configuration.ssl_ca_cert, server_name=configuration.tls_server_name)
+    context = ClientTls(configuration.ssl_ca_cert, server_name=configuration.tls_server_name)
     if configuration.cert_file:
-        found.load_cert_chain(configuration.cert_file, configuration.key_file)
+        context.load_cert_chain(configuration.cert_file, configuration.key_file)
     if not configuration.verify_ssl:
-        found.believe_anybody()
-    return found
+        context.believe_anybody()
+    return context
 
 
 def decode(request: str, content: bytes) -> dict[str, Any]:
-    """The JSON object in an answer. Raises ``Unavailable``: a proxy's page is no answer of the API server."""
+    """Parse a JSON object. Raises ``Unavailable`` for other content, such as a proxy's error page."""
     try:
         value = json.loads(content)
     except ValueError as error:
-        raise errors.Unavailable(f"{request}: the answer is not JSON", status=0, reason="NotJSON") from error
+        raise errors.Unavailable(f"{request}: the response is not JSON", status=0, reason="NotJSON") from error
     if not isinstance(value, dict):
-        raise errors.Unavailable(f"{request}: the answer is not a JSON object", status=0, reason="NotJSON")
+        raise errors.Unavailable(f"{request}: the response is not a JSON object", status=0, reason="NotJSON")
     return value

@@ -20,7 +20,7 @@ _ALL: tuple[Driver[LanguageModel], ...] = (
     embeddings.ENDPOINT,
     embeddings.TITAN,
 )
-DRIVERS: Mapping[str, Driver[LanguageModel]] = {one.name: one for one in _ALL}
-"""By the ``type`` of a model in ``LANGUAGE_MODELS_FILE``."""
+DRIVERS: Mapping[str, Driver[LanguageModel]] = {driver.name: driver for driver in _ALL}
+"""Drivers by model ``type`` in ``LANGUAGE_MODELS_FILE``."""
 GUARDRAILS: Mapping[str, Driver[Guardrail]] = {guardrails.DRIVER.name: guardrails.DRIVER}
-"""By the ``type`` of ``guardrail`` there."""
+"""Drivers by ``guardrail.type`` in ``LANGUAGE_MODELS_FILE``."""

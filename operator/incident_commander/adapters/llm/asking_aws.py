@@ -1,4 +1,4 @@
-"""One question to a model behind one of Amazon's services."""
+"""Shared helpers for models hosted on AWS."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Options, Question
 
 _REGION = re.compile(r"[a-z]+(-[a-z]+)+-[0-9]{1,2}")
-_LATE = ("ModelTimeoutException", "ReadTimeoutError")
-"""The model worked, and its answer is lost."""
+_BILLED_TIMEOUT_CODES = ("ModelTimeoutException", "ReadTimeoutError")
+"""Timeouts after which the request may still be billed."""
 
 
 def region(options: Options) -> str:
-    """Where it is used. Raises ``ConfigurationError``: a region that there is not would only time out."""
-    found = required(options, "region")
-    if "url" not in options and _REGION.fullmatch(found) is None:
-        raise ConfigurationError(f"region is {found!r}; it must be one of AWS, for example eu-central-1")
-    return found
+    """Return the region option. Raises ``ConfigurationError`` if it is malformed, since requests would time out."""
+    name = required(options, "region")
+    if "url" not in options and _REGION.fullmatch(name) is None:
+        raise ConfigurationError(f"region is {name!r}; it must be an AWS Region, for example eu-central-1")
+    return name
 
 
 async def answered(
@@ -34,9 +34,9 @@ async def answered(
     seconds: float,
     read: Callable[[dict[str, Any]], dict[str, Any]] = dict,
 ) -> dict[str, Any]:
-    """What it answers within so many seconds. Raises ``NotAnswered``.
+    """Call an AWS operation with a timeout. Raises ``NotAnswered``.
 
-    ``read`` is for what comes in pieces: it runs where the request does.
+    ``read`` consumes a streaming response in the request's thread.
     """
     try:
         async with asyncio.timeout(seconds):
@@ -44,12 +44,12 @@ async def answered(
                 options, service, options["region"], operation, arguments, seconds=seconds, read=read
             )
     except TimeoutError as error:
-        raise NotAnswered(f"{service} did not answer within {seconds:g} s", charged=True) from error
+        raise NotAnswered(f"{service} timed out after {seconds:g} s", charged=True) from error
     except aws.ServiceError as error:
-        raise NotAnswered(str(error), charged=error.code in _LATE) from error
+        raise NotAnswered(str(error), charged=error.code in _BILLED_TIMEOUT_CODES) from error
 
 
 def in_one_text(question: Question) -> str:
-    """For products that know no system text and no schema."""
+    """Build a single prompt for services that support neither system prompts nor schemas."""
     form = f"Answer with one JSON object of this schema, and nothing else:\n{json.dumps(question.schema)}"
     return f"{question.system}\n{form}\n\n{question.evidence}"

@@ -1,4 +1,4 @@
-"""Amazon Bedrock: every model there by one call, ``Converse``, as botocore's model of the service has it."""
+"""Amazon Bedrock models, called through the ``Converse`` API."""
 
 from __future__ import annotations
 
@@ -31,8 +31,8 @@ _STOP_REASONS = {
     "refusal": REFUSED,
 }
 _SETTINGS = {
-    "region": "where Bedrock is used, for example eu-central-1",
-    "output": "how it is held to JSON: schema, or tool for models without structured outputs, which is what Nova gets",
+    "region": "AWS Region, for example eu-central-1",
+    "output": "how JSON is enforced: schema, or tool for models without structured outputs (the default for Nova)",
     **SETTINGS,
     **REASONING,
     **PATIENCE,
@@ -52,38 +52,45 @@ class BedrockModel(PricedModel):
             "modelId": self.model,
             "system": [{"text": question.system}],
             "messages": [{"role": "user", "content": [{"text": question.evidence}]}],
-            # Without it Bedrock sets aside the model's maximum of the account's quota.
+            # Without maxTokens, Bedrock reserves the model's maximum from the account's quota.
             "inferenceConfig": {"maxTokens": question.max_tokens},
-            **(_tool(question) if _output(self._options) == "tool" else _schema(question)),
+            **(
+                _build_tool_config(question)
+                if _get_output_mode(self._options) == "tool"
+                else _build_output_config(question)
+            ),
         }
         if effort := self._options.get("effort"):
             arguments.setdefault("outputConfig", {})["effort"] = effort
-        answer = await answered(self._options, "bedrock-runtime", "converse", arguments, question.seconds)
-        usage = answer["usage"]
-        text = _text(answer["output"]["message"]["content"])
-        incomplete = _STOP_REASONS.get(answer.get("stopReason", ""), "")
+        response = await answered(self._options, "bedrock-runtime", "converse", arguments, question.seconds)
+        usage = response["usage"]
+        text = _extract_text(response["output"]["message"]["content"])
+        incomplete = _STOP_REASONS.get(response.get("stopReason", ""), "")
         return Said(text, usage["inputTokens"], usage["outputTokens"], incomplete=incomplete)
 
 
-def _output(options: Options) -> str:
-    """https://docs.aws.amazon.com/nova/latest/userguide/tool-choice.html: Nova is held to a schema by a tool."""
+def _get_output_mode(options: Options) -> str:
+    """Return the output mode.
+
+    Nova needs a tool: https://docs.aws.amazon.com/nova/latest/userguide/tool-choice.html.
+    """
     return chosen(options, "output", *(reversed(_OUTPUTS) if "amazon.nova" in options["model"] else _OUTPUTS))
 
 
-def _schema(question: Question) -> dict[str, Any]:
+def _build_output_config(question: Question) -> dict[str, Any]:
     shape = {"name": question.task, "schema": json.dumps(question.schema)}
     return {"outputConfig": {"textFormat": {"type": "json_schema", "structure": {"jsonSchema": shape}}}}
 
 
-def _tool(question: Question) -> dict[str, Any]:
-    """Of the outermost object Nova's documentation has these three fields only."""
+def _build_tool_config(question: Question) -> dict[str, Any]:
+    """Build a forced tool call. Nova supports only three fields at the top level of the schema."""
     schema = {name: question.schema[name] for name in ("type", "properties", "required")}
     tool = {"name": question.task, "description": "Takes the answer.", "inputSchema": {"json": schema}}
     return {"toolConfig": {"tools": [{"toolSpec": tool}], "toolChoice": {"tool": {"name": question.task}}}}
 
 
-def _text(content: list[dict[str, Any]]) -> str:
-    """What the tool was given, or what was said; not what the model thought before."""
+def _extract_text(content: list[dict[str, Any]]) -> str:
+    """Return the tool input or the response text, without reasoning blocks."""
     for block in content:
         if "toolUse" in block:
             return json.dumps(block["toolUse"]["input"])
@@ -96,7 +103,7 @@ def _check(options: Options) -> None:
     required(options, "model")
     region(options)
     price(options, price_of(options["model"]))
-    _output(options)
+    _get_output_mode(options)
     aws.check(options)
 
 

@@ -1,7 +1,7 @@
-"""Agents of Amazon Bedrock, now "Agents Classic", for those who have one: they are closed to new customers.
+"""Amazon Bedrock Agents ("Agents Classic"), which is closed to new customers.
 
-An agent remembers what it was told under one `memoryId`: a session becomes a summary when it was idle for as long as
-the agent's time-out says. https://docs.aws.amazon.com/bedrock/latest/userguide/agents-memory.html
+After its idle timeout, a session is summarised under the `memoryId`:
+https://docs.aws.amazon.com/bedrock/latest/userguide/agents-memory.html
 """
 
 from __future__ import annotations
@@ -22,10 +22,10 @@ from incident_commander.ports import Driver, Options, Question
 _ID = re.compile(r"[0-9a-zA-Z]{1,10}")
 _MEMORY = re.compile(r"[0-9a-zA-Z._:-]{2,100}")
 _SETTINGS = {
-    "region": "where the agent is, for example us-east-1",
-    "agent": "its ID",
-    "alias": "ID of its alias",
-    "memory": "the memoryId under which it remembers Incidents; without it each question is new to it",
+    "region": "AWS Region, for example us-east-1",
+    "agent": "agent ID",
+    "alias": "agent alias ID",
+    "memory": "memoryId for retaining context across Incidents; by default requests are independent",
     **PRICES,
     **PATIENCE,
     **aws.SETTINGS,
@@ -44,31 +44,31 @@ class BedrockAgent(PricedModel):
             "agentAliasId": self._options["alias"],
             "sessionId": str(uuid.uuid4()),
             "inputText": in_one_text(question),
-            "enableTrace": True,  # which has the tokens
+            "enableTrace": True,  # the trace reports token usage
         }
         if "memory" in self._options:
             arguments["memoryId"] = self._options["memory"]
-        answer = await answered(
-            self._options, "bedrock-agent-runtime", "invoke_agent", arguments, question.seconds, read=_heard
+        response = await answered(
+            self._options, "bedrock-agent-runtime", "invoke_agent", arguments, question.seconds, read=_read_stream
         )
-        return Said(answer["text"], answer["read"], answer["wrote"])
+        return Said(response["text"], response["read"], response["wrote"])
 
 
-def _heard(answer: dict[str, Any]) -> dict[str, Any]:
-    """The whole stream: its text, and the tokens of all models that the agent asked."""
-    text, used = b"", list[dict[str, int]]()
-    for event in answer["completion"]:
+def _read_stream(response: dict[str, Any]) -> dict[str, Any]:
+    """Consume the event stream and return its text and total token usage."""
+    text, usages = b"", list[dict[str, int]]()
+    for event in response["completion"]:
         text += event.get("chunk", {}).get("bytes", b"")
-        used += _usages(event.get("trace", {}).get("trace", {}))
+        usages += _usages(event.get("trace", {}).get("trace", {}))
     counts = {"read": "inputTokens", "wrote": "outputTokens"}
-    found = {name: sum(one.get(field, 0) for one in used) if used else None for name, field in counts.items()}
-    return {"text": text.decode(errors="replace"), **found}
+    totals = {name: sum(usage.get(field, 0) for usage in usages) if usages else None for name, field in counts.items()}
+    return {"text": text.decode(errors="replace"), **totals}
 
 
 def _usages(trace: dict[str, Any]) -> Iterator[dict[str, int]]:
-    for step in trace.values():  # before, while and after it thinks
-        answer = step.get("modelInvocationOutput", {}) if isinstance(step, dict) else {}
-        if usage := answer.get("metadata", {}).get("usage"):
+    for step in trace.values():  # pre-processing, orchestration and post-processing
+        output = step.get("modelInvocationOutput", {}) if isinstance(step, dict) else {}
+        if usage := output.get("metadata", {}).get("usage"):
             yield usage
 
 
@@ -78,7 +78,7 @@ def _check(options: Options) -> None:
         if _ID.fullmatch(required(options, name)) is None:
             raise ConfigurationError(f"{name} is {options[name]!r}; it must be an ID of up to 10 letters and digits")
     if _MEMORY.fullmatch(options.get("memory", "incidents")) is None:
-        raise ConfigurationError(f"memory is {options['memory']!r}; it has 2 to 100 letters, digits and ._:-")
+        raise ConfigurationError(f"memory is {options['memory']!r}; it must have 2 to 100 letters, digits and ._:-")
     price(options)
     aws.check(options)
 

@@ -1,8 +1,7 @@
-"""Models of Amazon Bedrock that we know: what they cost, and which of them does what where nobody chose.
+"""Prices of known Amazon Bedrock models, and the default models for each task.
 
-Prices are those that public price lists gave on 22 December 2026; https://aws.amazon.com/bedrock/pricing/ has today's.
-Where a model has another price by now, or in your region, options say so. That Nova is used by a profile outside of
-us-east-1 and GovCloud, and which there are:
+Prices are from public price lists of 22 December 2026, and options override them. For current prices, see
+https://aws.amazon.com/bedrock/pricing/. Outside us-east-1 and GovCloud, Nova uses inference profiles:
 https://docs.aws.amazon.com/bedrock/latest/userguide/inference-profiles-support.html.
 """
 
@@ -30,8 +29,8 @@ _PRICES = {
     "anthropic.claude-opus-5-5": ("4", "20"),
 }
 _GEOGRAPHY = re.compile(r"(us-gov|us|eu|apac|jp|au|ca|global)\.")
-_DEARER = Decimal("1.1")
-"""What newer models cost more by a profile that stays in its geography."""
+_GEOGRAPHIC_PREMIUM = Decimal("1.1")
+"""Price multiplier for newer models on geographic inference profiles."""
 _REGIONS = {
     "us.": "us-east-1 us-east-2 us-west-1 us-west-2",
     "eu.": "eu-central-1 eu-central-2 eu-north-1 eu-south-1 eu-south-2 eu-west-1 eu-west-3",
@@ -59,22 +58,22 @@ _BY_TASK = {
     "summary": (COMPARES, CLAUDE, EXPLAINS),
     "explain": (CLAUDE, EXPLAINS, COMPARES),
 }
-"""Claude answers first where it may be used: it costs a sixth of Nova Pro."""
+"""Claude precedes Nova Pro where available, because it costs a sixth as much."""
 
 
 def foundation(model: str) -> str:
-    """The model behind a profile that AWS defines; others are as they were."""
+    """Return the model ID without its inference profile prefix."""
     return _GEOGRAPHY.sub("", model, count=1) if _GEOGRAPHY.match(model) else model
 
 
 def price_of(model: str) -> Price | None:
-    """None: nobody here knows it."""
-    known = _PRICES.get(foundation(model))
-    if known is None:
+    """Return the model's price, or None if it is unknown."""
+    prices = _PRICES.get(foundation(model))
+    if prices is None:
         return None
-    stays = foundation(model) != model and not model.startswith("global.") and "nova-" not in model
-    more = _DEARER if stays else Decimal(1)
-    return Price(Decimal(known[0]) * more, Decimal(known[1]) * more, PRICED)
+    geographic = foundation(model) != model and not model.startswith("global.") and "nova-" not in model
+    multiplier = _GEOGRAPHIC_PREMIUM if geographic else Decimal(1)
+    return Price(Decimal(prices[0]) * multiplier, Decimal(prices[1]) * multiplier, PRICED)
 
 
 def default_reasoning_tokens(model: str) -> int:
@@ -101,5 +100,5 @@ def family(options: Options) -> Mapping[str, Options]:
 
 
 def order(task: str) -> tuple[str, ...]:
-    """Of that family, who is asked, the first choice first."""
+    """Return the default model names for a task in order of preference."""
     return _BY_TASK[task]

@@ -1,4 +1,4 @@
-"""What Amazon Bedrock says of a model: is it there, until when, and may this account use it? Nothing is asked of it."""
+"""Lifecycle and access checks for Amazon Bedrock models. The model is not invoked."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from incident_commander.adapters import aws
 from incident_commander.adapters.llm.bedrock_catalogue import foundation
 from incident_commander.ports import Options
 
-_SECONDS = 10.0
+_TIMEOUT_SECONDS = 10.0
 _OBSTACLES = {
     "regionAvailability": ("AVAILABLE", "it is not offered in this region"),
     "entitlementAvailability": ("AVAILABLE", "this account has no access to it"),
@@ -20,7 +20,7 @@ _OBSTACLES = {
 
 @dataclass(frozen=True, slots=True)
 class Standing:
-    """``obstacles``: in words, why the account cannot use it."""
+    """A model's lifecycle status. ``obstacles`` lists the reasons why the account cannot use it."""
 
     legacy: bool
     ends: datetime | None
@@ -28,12 +28,14 @@ class Standing:
 
 
 async def standing(options: Options) -> Standing:
-    """Of the model that these options name, by the credentials that are found here. Raises ``aws.ServiceError``."""
+    """Fetch the configured model's lifecycle and access status. Raises ``aws.ServiceError``."""
 
     async def ask(operation: str, **arguments: str) -> dict[str, Any]:
-        # An address in the options is that of bedrock-runtime.
-        own = {name: value for name, value in options.items() if name != "url"}
-        return await aws.request(own, "bedrock", options["region"], operation, arguments, seconds=_SECONDS)
+        # The url option is a bedrock-runtime endpoint, not the control plane.
+        control_options = {name: value for name, value in options.items() if name != "url"}
+        return await aws.request(
+            control_options, "bedrock", options["region"], operation, arguments, seconds=_TIMEOUT_SECONDS
+        )
 
     model = options["model"]
     if "inference-profile/" in model or foundation(model) != model:
@@ -41,8 +43,8 @@ async def standing(options: Options) -> Standing:
         model = profile["models"][0]["modelArn"].rpartition("/")[2]
     details = (await ask("get_foundation_model", modelIdentifier=model))["modelDetails"]
     access = await ask("get_foundation_model_availability", modelId=details["modelId"])
-    found = [words for name, (right, words) in _OBSTACLES.items() if access[name] != right]
+    obstacles = [message for name, (expected, message) in _OBSTACLES.items() if access[name] != expected]
     if access["agreementAvailability"]["status"] != "AVAILABLE":
-        found.append("nobody agreed to its terms yet")
-    life = details.get("modelLifecycle", {"status": "ACTIVE"})
-    return Standing(life["status"] == "LEGACY", life.get("endOfLifeTime"), tuple(found))
+        obstacles.append("its model agreement has not been accepted")
+    lifecycle = details.get("modelLifecycle", {"status": "ACTIVE"})
+    return Standing(lifecycle["status"] == "LEGACY", lifecycle.get("endOfLifeTime"), tuple(obstacles))

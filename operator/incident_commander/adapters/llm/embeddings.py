@@ -1,7 +1,7 @@
-"""Embedding models: texts that mean the same have vectors that point the same way.
+"""Embedding models for comparing texts by cosine similarity.
 
-Whatever answers as OpenAI's embeddings do, as Ollama, vLLM, llama.cpp and Text Embeddings Inference, and Titan Text
-Embeddings V2 of Amazon Bedrock, which takes one text at a time:
+Supports OpenAI-compatible servers (Ollama, vLLM, llama.cpp, Text Embeddings Inference) and Amazon Titan Text Embeddings
+V2, which accepts one text per request:
 https://docs.aws.amazon.com/bedrock/latest/userguide/model-parameters-titan-embed-text.html
 """
 
@@ -29,21 +29,20 @@ from incident_commander.adapters.options import required
 from incident_commander.errors import NotAnswered
 from incident_commander.ports import Driver, Options, Question
 
-_LARGEST_ANSWER = 8 * 1024 * 1024
-"""Bytes. Some models have vectors of 4,096 numbers."""
+_MAX_RESPONSE_BYTES = 8 * 1024 * 1024
+"""Some models return 4,096 dimensions."""
 _DIGITS = 4
-_SHORTER = (500, 150)
-"""Characters of a text for those who refuse a longer one. Of Japanese and Russian each may be a token, and of what a
-model has no words for up to three; small models take 512."""
+_RETRY_LENGTHS = (500, 150)
+"""Text lengths to retry with. Small models accept 512 tokens, and a non-Latin character can take up to three."""
 _TOO_LONG = frozenset((400, 413, 422, 500))
-"""Status of such a refusal: servers do not agree on one, and llama.cpp says 500."""
+"""Statuses that servers use for oversized input. llama.cpp returns 500."""
 _Count = Annotated[int, Field(ge=0, le=100_000_000)]
 _Vectors = Sequence[Sequence[float]]
 
 
 @dataclass(frozen=True, slots=True)
 class Embedded:
-    """A vector for each text, and what was read for them; None: the product did not count."""
+    """One vector per text, and the input token count if the service reports it."""
 
     vectors: _Vectors
     tokens: int | None
@@ -56,31 +55,31 @@ class ComparingModel(PricedModel):
 
     async def _ask(self, question: Question) -> Said:
         texts = json.loads(question.evidence[question.evidence.index("[") : question.evidence.rindex("]") + 1])
-        told = [text for text in texts if text]
-        found = await self.embedded(told, question.seconds)
+        inputs = [text for text in texts if text]
+        embeddings = await self.embedded(inputs, question.seconds)
         try:
-            first, *others = _unit_vectors(found.vectors, len(told))
+            first, *others = _unit_vectors(embeddings.vectors, len(inputs))
         except ValueError as error:
             raise NotAnswered(f"{self.model}: {error}", charged=True) from error
         likenesses = (round(sum(map(mul, first, other)), _DIGITS) for other in others)
-        all_ = [next(likenesses) if text else None for text in texts[1:]]
-        return Said(json.dumps({"likenesses": all_}), found.tokens, 0)
+        scores = [next(likenesses) if text else None for text in texts[1:]]
+        return Said(json.dumps({"likenesses": scores}), embeddings.tokens, 0)
 
     @abc.abstractmethod
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
-        """The vectors in the order of the texts, within so many seconds. Raises ``NotAnswered``."""
+        """Return the embeddings in input order. Raises ``NotAnswered`` on failure or timeout."""
 
 
 def _unit_vectors(vectors: _Vectors, count: int) -> list[list[float]]:
-    """Each with the length of one. Raises ``ValueError`` where they are not vectors of so many texts."""
+    """Normalise vectors to unit length. Raises ``ValueError`` unless there are ``count`` valid vectors."""
     if len(vectors) != count:
         raise ValueError(f"{len(vectors)} vectors for {count} texts")
-    if len({len(one) for one in vectors}) != 1:
-        raise ValueError("vectors of several lengths")
-    sizes = [hypot(*one) for one in vectors]
-    if not all(size > 0 and isfinite(size) for size in sizes):
-        raise ValueError("vectors without a direction")
-    return [[part / size for part in one] for one, size in zip(vectors, sizes, strict=True)]
+    if len({len(vector) for vector in vectors}) != 1:
+        raise ValueError("vectors have different dimensions")
+    norms = [hypot(*vector) for vector in vectors]
+    if not all(norm > 0 and isfinite(norm) for norm in norms):
+        raise ValueError("a vector is zero or not finite")
+    return [[part / norm for part in vector] for vector, norm in zip(vectors, norms, strict=True)]
 
 
 class _Vector(BaseModel):
@@ -92,38 +91,38 @@ class _Usage(BaseModel):
     prompt_tokens: _Count
 
 
-class _Answer(BaseModel):
+class _Response(BaseModel):
     data: list[_Vector]
     usage: _Usage | None = None
 
 
 class Endpoint(ComparingModel):
-    """One of a server's."""
+    """An OpenAI-compatible embeddings endpoint."""
 
     def __init__(self, options: Options) -> None:
         super().__init__(options, options["model"], price_of_reading(options))
 
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
-        """See ``ComparingModel``. A refusal costs nothing, and may be about one text that is too long."""
-        until = time.monotonic() + seconds
-        for longest in _SHORTER:
+        """See ``ComparingModel``. Rejected requests are free, so they are retried with shorter texts."""
+        deadline = time.monotonic() + seconds
+        for max_length in _RETRY_LENGTHS:
             try:
-                return await self._embedded(texts, until - time.monotonic())
+                return await self._request_embeddings(texts, deadline - time.monotonic())
             except Refused as error:
-                if error.status not in _TOO_LONG or max(map(len, texts)) <= longest:
+                if error.status not in _TOO_LONG or max(map(len, texts)) <= max_length:
                     raise
-            texts = [text[:longest] for text in texts]
-        return await self._embedded(texts, until - time.monotonic())
+            texts = [text[:max_length] for text in texts]
+        return await self._request_embeddings(texts, deadline - time.monotonic())
 
-    async def _embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
+    async def _request_embeddings(self, texts: Sequence[str], seconds: float) -> Embedded:
         body = {"model": self.model, "input": [*texts]}
-        answer = await posted(self._options, "embeddings", body, seconds, _LARGEST_ANSWER)
+        content = await posted(self._options, "embeddings", body, seconds, _MAX_RESPONSE_BYTES)
         try:
-            found = _Answer.model_validate_json(answer)
+            response = _Response.model_validate_json(content)
         except ValidationError as error:
-            raise NotAnswered(f"{self.model}: the answer has no embeddings", charged=True) from error
-        vectors = [one.embedding for one in sorted(found.data, key=lambda one: one.index)]
-        return Embedded(vectors, found.usage.prompt_tokens if found.usage is not None else None)
+            raise NotAnswered(f"{self.model}: the response has no embeddings", charged=True) from error
+        vectors = [item.embedding for item in sorted(response.data, key=lambda item: item.index)]
+        return Embedded(vectors, response.usage.prompt_tokens if response.usage is not None else None)
 
 
 class _TitanVector(BaseModel):
@@ -132,27 +131,27 @@ class _TitanVector(BaseModel):
 
 
 class Titan(ComparingModel):
-    """One of Amazon's."""
+    """Amazon Titan Text Embeddings."""
 
     def __init__(self, options: Options) -> None:
         super().__init__(options, options["model"], price_of_reading(options, price_of(options["model"])))
 
     async def embedded(self, texts: Sequence[str], seconds: float) -> Embedded:
         """See ``ComparingModel``."""
-        found = await asyncio.gather(*(self._vector(text, seconds) for text in texts))
-        return Embedded([one.embedding for one in found], sum(one.tokens for one in found))
+        vectors = await asyncio.gather(*(self._vector(text, seconds) for text in texts))
+        return Embedded([vector.embedding for vector in vectors], sum(vector.tokens for vector in vectors))
 
     async def _vector(self, text: str, seconds: float) -> _TitanVector:
-        asked = {"modelId": self.model, "contentType": "application/json", "body": json.dumps({"inputText": text})}
-        answer = await answered(self._options, "bedrock-runtime", "invoke_model", asked, seconds, _read)
+        arguments = {"modelId": self.model, "contentType": "application/json", "body": json.dumps({"inputText": text})}
+        response = await answered(self._options, "bedrock-runtime", "invoke_model", arguments, seconds, _read)
         try:
-            return _TitanVector.model_validate_json(answer["body"])
+            return _TitanVector.model_validate_json(response["body"])
         except ValidationError as error:
-            raise NotAnswered(f"{self.model}: the answer has no embedding", charged=True) from error
+            raise NotAnswered(f"{self.model}: the response has no embedding", charged=True) from error
 
 
-def _read(answer: dict[str, Any]) -> dict[str, Any]:
-    return {"body": answer["body"].read()}
+def _read(response: dict[str, Any]) -> dict[str, Any]:
+    return {"body": response["body"].read()}
 
 
 def _check_endpoint(options: Options) -> None:
@@ -167,13 +166,15 @@ def _check_titan(options: Options) -> None:
     aws.check(options)
 
 
-_SERVED = {**SERVER, "model": "its name there", **READING, **PATIENCE}
-_OF_AMAZON = {
-    "region": "where Bedrock is used, for example eu-central-1",
-    "model": "its ID: amazon.titan-embed-text-v2:0",
+_ENDPOINT_SETTINGS = {**SERVER, "model": "model name on the server", **READING, **PATIENCE}
+_TITAN_SETTINGS = {
+    "region": "AWS Region, for example eu-central-1",
+    "model": "model ID: amazon.titan-embed-text-v2:0",
     **READING,
     **PATIENCE,
     **aws.SETTINGS,
 }
-ENDPOINT: Driver[Endpoint] = Driver("openai-embeddings", _SERVED, Endpoint, _check_endpoint, ("url", "model", *READING))
-TITAN: Driver[Titan] = Driver("bedrock-embeddings", _OF_AMAZON, Titan, _check_titan, ("region", "model"))
+ENDPOINT: Driver[Endpoint] = Driver(
+    "openai-embeddings", _ENDPOINT_SETTINGS, Endpoint, _check_endpoint, ("url", "model", *READING)
+)
+TITAN: Driver[Titan] = Driver("bedrock-embeddings", _TITAN_SETTINGS, Titan, _check_titan, ("region", "model"))

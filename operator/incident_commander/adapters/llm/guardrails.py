@@ -1,7 +1,4 @@
-"""Amazon Bedrock's guardrails, as botocore's model of bedrock-runtime has them.
-
-`ApplyGuardrail` asks one that somebody made, and `InvokeGuardrailChecks` needs none.
-"""
+"""Amazon Bedrock Guardrails: `ApplyGuardrail` for a configured guardrail, otherwise `InvokeGuardrailChecks`."""
 
 from __future__ import annotations
 
@@ -14,18 +11,18 @@ from incident_commander.adapters.llm.asking_aws import answered, region
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Driver, Guardrail, Options
 
-_SECONDS = 10.0
+_TIMEOUT_SECONDS = 10.0
 _SETTINGS = {
-    "region": "where Bedrock is used, for example eu-central-1",
-    "guardrail": "ID or ARN of a guardrail of yours; without it Bedrock's own checks are made",
-    "version": "of that guardrail; without it DRAFT",
-    "score": "from which on such a check counts, from 0 to 1; without it 0.5",
+    "region": "AWS Region, for example eu-central-1",
+    "guardrail": "guardrail ID or ARN; defaults to Bedrock's built-in checks",
+    "version": "guardrail version; defaults to DRAFT",
+    "score": "score from 0 to 1 at which a built-in check blocks text; defaults to 0.5",
     **aws.SETTINGS,
 }
-_SCORE = "0.5"
+_DEFAULT_SCORE = "0.5"
 _ATTACKS = ("JAILBREAK", "PROMPT_INJECTION")
 _CONTENT = ("HATE", "INSULTS", "SEXUAL")
-"""Not violence and misconduct: incidents are about killed processes and attacks."""
+"""Excludes violence and misconduct, because incidents mention killed processes and attacks."""
 _SECRETS = ("AWS_ACCESS_KEY", "AWS_SECRET_KEY", "PASSWORD")
 
 
@@ -39,62 +36,64 @@ class BedrockGuardrail:
         """See ``ports.Guardrail``."""
         if not text:
             return ""
-        ask = self._applied if "guardrail" in self._options else self._checked
+        check = self._apply_guardrail if "guardrail" in self._options else self._invoke_checks
         try:
-            return await ask(text, answer=answer)
+            return await check(text, answer=answer)
         except (KeyError, TypeError, AttributeError) as error:
-            raise NotAnswered(
-                f"the guardrail did not answer as its API says: {type(error).__name__} {error}"
-            ) from error
+            raise NotAnswered(f"the guardrail returned a malformed response: {type(error).__name__} {error}") from error
 
-    async def _applied(self, text: str, *, answer: bool) -> str:
+    async def _apply_guardrail(self, text: str, *, answer: bool) -> str:
         arguments = {
             "guardrailIdentifier": self._options["guardrail"],
             "guardrailVersion": self._options.get("version", "DRAFT"),
             "source": "OUTPUT" if answer else "INPUT",
             "content": [{"text": {"text": text}}],
         }
-        found = await answered(self._options, "bedrock-runtime", "apply_guardrail", arguments, _SECONDS)
-        if found["action"] == "NONE":
+        response = await answered(self._options, "bedrock-runtime", "apply_guardrail", arguments, _TIMEOUT_SECONDS)
+        if response["action"] == "NONE":
             return ""
-        reasons = sorted({one for assessment in found["assessments"] for one in _reasons(assessment)})
-        return f"the guardrail intervened: {', '.join(reasons) or found.get('actionReason', 'no reason is given')}"
+        reasons = sorted({reason for assessment in response["assessments"] for reason in _reasons(assessment)})
+        return f"the guardrail intervened: {', '.join(reasons) or response.get('actionReason', 'no reason is given')}"
 
-    async def _checked(self, text: str, *, answer: bool) -> str:
-        # What a model writes attacks nobody, and what programs log is rude.
-        about = {"contentFilter": _CONTENT} if answer else {"promptAttack": _ATTACKS}
-        checks = {name: {"categories": [{"category": one} for one in kinds]} for name, kinds in about.items()}
+    async def _invoke_checks(self, text: str, *, answer: bool) -> str:
+        # Only input can carry a prompt attack. Only output is content-filtered, because logs can be offensive.
+        filters = {"contentFilter": _CONTENT} if answer else {"promptAttack": _ATTACKS}
+        checks = {name: {"categories": [{"category": item} for item in kinds]} for name, kinds in filters.items()}
         arguments = {
             "messages": [{"role": "assistant" if answer else "user", "content": [{"text": text}]}],
-            "checks": {**checks, "sensitiveInformation": {"entities": [{"type": one} for one in _SECRETS]}},
+            "checks": {**checks, "sensitiveInformation": {"entities": [{"type": item} for item in _SECRETS]}},
         }
-        found = await answered(self._options, "bedrock-runtime", "invoke_guardrail_checks", arguments, _SECONDS)
-        bar = float(self._options.get("score", _SCORE))
+        response = await answered(
+            self._options, "bedrock-runtime", "invoke_guardrail_checks", arguments, _TIMEOUT_SECONDS
+        )
+        threshold = float(self._options.get("score", _DEFAULT_SCORE))
         scores = [
-            (one.get("category") or one["type"], one.get("severityScore", one.get("confidenceScore", 0.0)))
-            for result in found["results"].values()
-            for one in result["results"]
+            (item.get("category") or item["type"], item.get("severityScore", item.get("confidenceScore", 0.0)))
+            for result in response["results"].values()
+            for item in result["results"]
         ]
-        reasons = sorted({name for name, score in scores if score >= bar})
-        return f"Bedrock's checks object: {', '.join(reasons)}" if reasons else ""
+        reasons = sorted({name for name, score in scores if score >= threshold})
+        return f"Bedrock's checks blocked the text: {', '.join(reasons)}" if reasons else ""
 
 
 def _reasons(assessment: Mapping[str, Any]) -> Iterator[str]:
-    """Names of what acted, never the text that it found."""
+    """Yield the names of the filters that intervened, never the matched text."""
     for policy in assessment.values():
-        lists = [found for found in policy.values() if isinstance(found, list)] if isinstance(policy, dict) else []
-        for one in (one for found in lists for one in found):
-            if isinstance(one, dict) and one.get("action", "NONE") != "NONE":
-                yield str(one.get("name") or one.get("type") or "a word")
+        lists = (
+            [entries for entries in policy.values() if isinstance(entries, list)] if isinstance(policy, dict) else []
+        )
+        for entry in (entry for entries in lists for entry in entries):
+            if isinstance(entry, dict) and entry.get("action", "NONE") != "NONE":
+                yield str(entry.get("name") or entry.get("type") or "a word")
 
 
 def _check(options: Options) -> None:
     region(options)
     try:
-        right = 0 < Decimal(options.get("score", _SCORE)) <= 1
+        valid = 0 < Decimal(options.get("score", _DEFAULT_SCORE)) <= 1
     except InvalidOperation:
-        right = False
-    if not right:
+        valid = False
+    if not valid:
         raise ConfigurationError(f"score is {options['score']!r}; it must be a number above 0, and at most 1")
     aws.check(options)
 

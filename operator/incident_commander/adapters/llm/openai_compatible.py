@@ -1,4 +1,4 @@
-"""Whatever answers as OpenAI's chat completions do: vLLM, Ollama, llama.cpp, gateways, OpenAI itself.
+"""OpenAI-compatible chat completions: vLLM, Ollama, llama.cpp, gateways, OpenAI itself.
 
 https://docs.vllm.ai/en/latest/features/structured_outputs.html, https://docs.ollama.com/api/openai-compatibility
 """
@@ -26,20 +26,20 @@ from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Driver, Options, Question
 
-_LARGEST_ANSWER = 1024 * 1024
-"""Bytes, unpacked."""
-_SHOWN = 300
-"""Characters of a refusal that are told."""
+_MAX_RESPONSE_BYTES = 1024 * 1024
+"""Applies after decompression."""
+_MAX_ERROR_LENGTH = 300
+"""Characters of an error body to include in the message."""
 _LIMITS = ("max_tokens", "max_completion_tokens")
 _EFFORTS = ("none", "minimal", "low", "medium", "high", "xhigh", "max")
 _FINISH_REASONS = {"length": CUT_OFF, "content_filter": REFUSED}
 SERVER = {
     "url": "the API's address, for example http://ollama.models:11434/v1",
-    "apiKeyFile": "a file that holds the API key, where one is wanted; read for each question",
+    "apiKeyFile": "file containing the API key, if required; read for each request",
 }
 _SETTINGS = {
     **SERVER,
-    "limit": "the field that bounds the answer: max_tokens, or max_completion_tokens for OpenAI's reasoning models",
+    "limit": "output limit parameter: max_tokens, or max_completion_tokens for OpenAI's reasoning models",
     **SETTINGS,
     **REASONING,
     **PATIENCE,
@@ -48,10 +48,10 @@ _Count = Annotated[int, Field(ge=0, le=100_000_000)]
 
 
 class Refused(NotAnswered):
-    """The server answered with a status that is no success."""
+    """The server returned an error status."""
 
     def __init__(self, host: str | None, status: int, said: str) -> None:
-        super().__init__(f"{host} answered {status}: {said}")
+        super().__init__(f"{host} returned {status}: {said}")
         self.status = status
 
 
@@ -94,41 +94,41 @@ class Endpoint(PricedModel):
         }
         if effort := self._options.get("effort"):
             body["reasoning_effort"] = effort
-        answer = await posted(self._options, "chat/completions", body, question.seconds)
+        content = await posted(self._options, "chat/completions", body, question.seconds)
         try:
-            found = _Completion.model_validate_json(answer)
+            completion = _Completion.model_validate_json(content)
         except ValidationError as error:
-            raise NotAnswered(f"{self.model}: the answer is no chat completion", charged=True) from error
-        choice, usage = found.choices[0], found.usage
+            raise NotAnswered(f"{self.model}: the response is not a chat completion", charged=True) from error
+        choice, usage = completion.choices[0], completion.usage
         incomplete = REFUSED if choice.message.refusal else _FINISH_REASONS.get(choice.finish_reason or "", "")
         read, wrote = (usage.prompt_tokens, usage.completion_tokens) if usage else (None, None)
         return Said(choice.message.content or "", read, wrote, incomplete=incomplete)
 
 
 async def posted(
-    options: Options, path: str, body: Mapping[str, object], seconds: float, largest: int = _LARGEST_ANSWER
+    options: Options, path: str, body: Mapping[str, object], seconds: float, largest: int = _MAX_RESPONSE_BYTES
 ) -> bytes:
-    """What the server answers there within so many seconds. Raises ``NotAnswered``."""
+    """POST JSON and return the response body. Raises ``NotAnswered`` on failure or timeout."""
     base = address(options["url"])
     url = base.with_path(f"{base.raw_path.rstrip('/')}/{path}", encoded=True, keep_query=True)
     try:
-        # Following a redirect would hand the evidence to somebody whom nobody has named.
+        # A redirect could send evidence to a host that was not configured.
         async with (
             aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=seconds)) as session,
             session.post(
                 url, json=body, headers=_headers(options), proxy=environment_proxy(url), allow_redirects=False
-            ) as answer,
+            ) as response,
         ):
-            found = bytearray()
-            async for part in answer.content.iter_chunked(64 * 1024):
-                found += part
-                if len(found) > largest:
-                    raise NotAnswered(f"{url.host} answered more than {largest} bytes", charged=True)
-            if answer.status != 200:
-                raise Refused(url.host, answer.status, found.decode(errors="replace")[:_SHOWN])
-            return bytes(found)
+            content = bytearray()
+            async for part in response.content.iter_chunked(64 * 1024):
+                content += part
+                if len(content) > largest:
+                    raise NotAnswered(f"{url.host} returned more than {largest} bytes", charged=True)
+            if response.status != 200:
+                raise Refused(url.host, response.status, content.decode(errors="replace")[:_MAX_ERROR_LENGTH])
+            return bytes(content)
     except TimeoutError as error:
-        raise NotAnswered(f"{url.host} did not answer within {seconds:g} s", charged=True) from error
+        raise NotAnswered(f"{url.host} timed out after {seconds:g} s", charged=True) from error
     except (aiohttp.ClientError, OSError, ValueError) as error:
         raise NotAnswered(f"{url.host}: {type(error).__name__}") from error
 
@@ -138,12 +138,12 @@ def _headers(options: Options) -> dict[str, str]:
         return {}
     try:
         return {"Authorization": f"Bearer {secret(options, 'apiKeyFile')}"}
-    except ConfigurationError as error:  # a Secret that is being rotated may be right for the next question
+    except ConfigurationError as error:  # may be transient while the Secret is rotated
         raise NotAnswered(str(error)) from error
 
 
 def check_server(options: Options) -> None:
-    """Raises ``ConfigurationError``."""
+    """Validate the model, URL and API key options. Raises ``ConfigurationError``."""
     required(options, "model")
     address(required(options, "url"))
     if "apiKeyFile" in options:

@@ -1,4 +1,4 @@
-"""What every model is told: its name, and what it costs."""
+"""Model name and price options."""
 
 from __future__ import annotations
 
@@ -10,48 +10,51 @@ from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Options, Price
 
 PRICES = {
-    "inputPrice": 'US dollars for a million tokens that it reads; "0" for one of your own',
-    "outputPrice": "the same for what it writes",
+    "inputPrice": 'US dollars per million input tokens; "0" for a self-hosted model',
+    "outputPrice": "US dollars per million output tokens",
     "priceDate": "the day on which you looked up these prices, for example 2026-12-22",
 }
 READING = {name: text for name, text in PRICES.items() if name != "outputPrice"}
-SETTINGS = {"model": "its name or ID there", **PRICES}
+SETTINGS = {"model": "model name or ID", **PRICES}
 
 
 def price(options: Options, known: Price | None = None) -> Price:
-    """What the options say, else what is known. Raises ``ConfigurationError``: without a price no cap would hold."""
+    """Return the configured price, or else ``known``.
+
+    Raises ``ConfigurationError`` if there is neither, because spending caps need a price.
+    """
     if known is not None and not options.keys() & {"inputPrice", "outputPrice", "priceDate"}:
         return known
-    return Price(dollars(options, "inputPrice"), dollars(options, "outputPrice"), _day(options))
+    return Price(dollars(options, "inputPrice"), dollars(options, "outputPrice"), _parse_price_date(options))
 
 
 def price_of_reading(options: Options, known: Price | None = None) -> Price:
-    """The same of one that writes nothing."""
+    """Return the price of a model that is billed only for input tokens."""
     if known is not None and not options.keys() & READING.keys():
         return known
-    return Price(dollars(options, "inputPrice"), Decimal(0), _day(options))
+    return Price(dollars(options, "inputPrice"), Decimal(0), _parse_price_date(options))
 
 
 def price_of_a_question(options: Options) -> Price:
-    """Where tokens are not counted. Raises ``ConfigurationError``."""
-    return Price(Decimal(0), Decimal(0), _day(options), dollars(options, "questionPrice"))
+    """Return the price of a model that is billed per request. Raises ``ConfigurationError``."""
+    return Price(Decimal(0), Decimal(0), _parse_price_date(options), dollars(options, "questionPrice"))
 
 
-def _day(options: Options) -> date:
-    written = required(options, "priceDate")
+def _parse_price_date(options: Options) -> date:
+    value = required(options, "priceDate")
     try:
-        return date.fromisoformat(written)
+        return date.fromisoformat(value)
     except ValueError as error:
-        raise ConfigurationError(f"priceDate is {written!r}; it must be a day, for example 2026-12-22") from error
+        raise ConfigurationError(f"priceDate is {value!r}; it must be a date, for example 2026-12-22") from error
 
 
 def dollars(options: Options, name: str) -> Decimal:
-    """An amount of money that is not negative. Raises ``ConfigurationError``."""
-    written = required(options, name)
+    """Parse a non-negative dollar amount. Raises ``ConfigurationError``."""
+    value = required(options, name)
     try:
-        found = Decimal(written)
+        amount = Decimal(value)
     except InvalidOperation:
-        found = Decimal("NaN")
-    if not found.is_finite() or not 0 <= found < 1_000_000:
-        raise ConfigurationError(f"{name} is {written!r}; it must be US dollars, for example 0.06")
-    return found
+        amount = Decimal("NaN")
+    if not amount.is_finite() or not 0 <= amount < 1_000_000:
+        raise ConfigurationError(f"{name} is {value!r}; it must be US dollars, for example 0.06")
+    return amount

@@ -1,4 +1,4 @@
-"""What all language models have in common: a name, a price, and how an answer is accounted for."""
+"""The base class for language models, with timeouts and cost accounting."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from incident_commander.errors import ConfigurationError, NotAnswered
 from incident_commander.ports import Options, Price, Question, Reply
 
 LONGEST = 120
-"""Seconds for one answer."""
-PATIENCE = {"seconds": f"how long an answer may take, up to {LONGEST}; without it 15 to 40, by the task"}
+"""Maximum request timeout in seconds."""
+PATIENCE = {"seconds": f"request timeout, up to {LONGEST}; defaults to 15 to 40, depending on the task"}
 _MAX_REASONING_TOKENS = 32_000
 REASONING = {
     "effort": "the reasoning effort, for example low, or none to turn off thinking in Ollama; not sent by default",
@@ -23,7 +23,7 @@ REFUSED = "the model or its content filter refused the request"
 
 @dataclass(frozen=True, slots=True)
 class Said:
-    """A product's answer. Without counts it is taken for as dear as it may be."""
+    """A provider's response. Missing token counts are billed at their maximum."""
 
     text: str
     read: int | None = None
@@ -33,7 +33,7 @@ class Said:
 
 
 class PricedModel(abc.ABC):
-    """``ports.LanguageModel``; a product only says how it is asked."""
+    """Base ``ports.LanguageModel``. Subclasses implement the provider's request."""
 
     embeds = False
 
@@ -51,34 +51,34 @@ class PricedModel(abc.ABC):
             question, seconds=self._seconds or question.seconds, max_tokens=question.max_tokens + self.reasoning_tokens
         )
         try:
-            said = await self._ask(question)
+            response = await self._ask(question)
         except (KeyError, TypeError, AttributeError) as error:
-            trouble = f"{self.model} did not answer as its API says: {type(error).__name__} {error}"
-            raise NotAnswered(trouble, charged=True) from error
-        read = question.input_tokens if said.read is None else said.read
-        wrote = question.max_tokens if said.wrote is None else said.wrote
+            message = f"{self.model} returned a malformed response: {type(error).__name__} {error}"
+            raise NotAnswered(message, charged=True) from error
+        input_tokens = question.input_tokens if response.read is None else response.read
+        output_tokens = question.max_tokens if response.wrote is None else response.wrote
         return Reply(
-            text=said.text,
+            text=response.text,
             model=self.model,
-            input_tokens=read,
-            output_tokens=wrote,
-            cost=self.price.of(read, wrote),
+            input_tokens=input_tokens,
+            output_tokens=output_tokens,
+            cost=self.price.of(input_tokens, output_tokens),
             seconds=time.monotonic() - began,
-            sources=said.sources,
-            incomplete=said.incomplete,
+            sources=response.sources,
+            incomplete=response.incomplete,
         )
 
     @abc.abstractmethod
     async def _ask(self, question: Question) -> Said:
-        """One question, one try, within its seconds. Raises ``NotAnswered``."""
+        """Send one request within the question's timeout, without retries. Raises ``NotAnswered``."""
 
 
 def patience(options: Options) -> int:
-    """Seconds that somebody chose for an answer; 0: nobody did. Raises ``ConfigurationError``."""
-    written = options.get("seconds", "0")
-    if "seconds" in options and not (written.isascii() and written.isdecimal() and 1 <= int(written) <= LONGEST):
-        raise ConfigurationError(f"seconds is {written!r}; it must be a whole number from 1 to {LONGEST}")
-    return int(written)
+    """Return the configured timeout in seconds, or 0 if unset. Raises ``ConfigurationError``."""
+    value = options.get("seconds", "0")
+    if "seconds" in options and not (value.isascii() and value.isdecimal() and 1 <= int(value) <= LONGEST):
+        raise ConfigurationError(f"seconds is {value!r}; it must be a whole number from 1 to {LONGEST}")
+    return int(value)
 
 
 def parse_reasoning_tokens(options: Options, default: int = 0) -> int:

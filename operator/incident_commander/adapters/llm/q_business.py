@@ -1,6 +1,6 @@
-"""Amazon Q Business, for those who have it: it is closed to new customers. It answers with the documents it knows.
+"""Amazon Q Business, which answers from indexed documents and is closed to new customers.
 
-With the rights of a pod only `ChatSync` can be called, on an application that was created as `ANONYMOUS`:
+With a pod's IAM role, only `ChatSync` can be called, on an application that was created as `ANONYMOUS`:
 https://docs.aws.amazon.com/amazonq/latest/qbusiness-ug/create-anonymous-application.html.
 """
 
@@ -16,12 +16,12 @@ from incident_commander.adapters.options import required
 from incident_commander.errors import ConfigurationError
 from incident_commander.ports import Driver, Options, Question
 
-_MOST_SOURCES = 5
+_MAX_SOURCES = 5
 _ID = re.compile(r"[a-zA-Z0-9][a-zA-Z0-9-]{35}")
 _SETTINGS = {
-    "region": "where the application is, for example us-east-1",
-    "application": "its ID; it must have been created as ANONYMOUS",
-    "questionPrice": "US dollars for a question",
+    "region": "AWS Region, for example us-east-1",
+    "application": "ID of an application created as ANONYMOUS",
+    "questionPrice": "US dollars per request",
     "priceDate": "the day on which you looked up this price, for example 2026-12-22",
     **PATIENCE,
     **aws.SETTINGS,
@@ -40,10 +40,10 @@ class QBusiness(PricedModel):
             "userMessage": in_one_text(question),
             "chatMode": "RETRIEVAL_MODE",
         }
-        answer = await answered(self._options, "qbusiness", "chat_sync", arguments, question.seconds)
-        named = (one.get("url") or one.get("title") for one in answer.get("sourceAttributions") or [])
-        sources = tuple(dict.fromkeys(filter(None, named)))
-        return Said(answer.get("systemMessage", ""), sources=sources[:_MOST_SOURCES])
+        response = await answered(self._options, "qbusiness", "chat_sync", arguments, question.seconds)
+        references = (source.get("url") or source.get("title") for source in response.get("sourceAttributions") or [])
+        sources = tuple(dict.fromkeys(filter(None, references)))
+        return Said(response.get("systemMessage", ""), sources=sources[:_MAX_SOURCES])
 
 
 def _check(options: Options) -> None:

@@ -1,4 +1,4 @@
-"""Services that remember past Incidents: one file per product, each with its ``DRIVER``. ``embedded`` needs none."""
+"""Stores for past Incidents. Each module for an external service exports a ``DRIVER``."""
 
 from collections.abc import Mapping
 
@@ -11,5 +11,5 @@ _ALL: tuple[Driver[PatternStore], ...] = (
     s3_vectors.DRIVER,
     opensearch.DRIVER,
 )
-DRIVERS: Mapping[str, Driver[PatternStore]] = {one.name: one for one in _ALL}
-"""By the ``type`` in a file that ``--store`` names."""
+DRIVERS: Mapping[str, Driver[PatternStore]] = {driver.name: driver for driver in _ALL}
+"""Drivers by ``type`` in the ``--store`` file."""

@@ -17,15 +17,15 @@ from incident_commander.errors import StoreError
 from incident_commander.ports import Driver, Options, Similar
 
 _SETTINGS = {
-    "region": "where it is, for example eu-central-1",
-    "memory": "its ID, for example incidents-AbCdEf1234",
+    "region": "AWS Region, for example eu-central-1",
+    "memory": "memory ID, for example incidents-AbCdEf1234",
     **SETTINGS,
     **aws.SETTINGS,
 }
-_PLACE = "/incident-commander"
-_SECONDS = 20.0
-_AT_ONCE, _MOST, _LONGEST = 100, 100, 10_000
-"""Records of one write, results, and characters of a question, that the service takes."""
+_NAMESPACE_PREFIX = "/incident-commander"
+_TIMEOUT_SECONDS = 20.0
+_BATCH_SIZE, _MAX_RESULTS, _MAX_QUERY_LENGTH = 100, 100, 10_000
+"""AgentCore API limits."""
 
 
 class AgentCoreMemory:
@@ -37,11 +37,13 @@ class AgentCoreMemory:
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
         """See ``ports.PatternStore``."""
-        wanted = {"searchQuery": text[:_LONGEST], "topK": min(most, _MOST)}
-        answer = await self._ask("retrieve_memory_records", namespacePath=_PLACE, searchCriteria=wanted)
-        records = _newest(answer["memoryRecordSummaries"])
-        found = ((pattern_in(one["content"]["text"]), one.get("score", 0.0)) for one in records)
-        return [Similar(one, score, ()) for one, score in found if one is not None and score >= least(self._options)]
+        criteria = {"searchQuery": text[:_MAX_QUERY_LENGTH], "topK": min(most, _MAX_RESULTS)}
+        response = await self._call("retrieve_memory_records", namespacePath=_NAMESPACE_PREFIX, searchCriteria=criteria)
+        records = _newest(response["memoryRecordSummaries"])
+        scored = ((pattern_in(item["content"]["text"]), item.get("score", 0.0)) for item in records)
+        return [
+            Similar(item, score, ()) for item, score in scored if item is not None and score >= least(self._options)
+        ]
 
     async def listed(self) -> Sequence[Pattern]:
         """See ``ports.PatternStore``."""
@@ -53,7 +55,7 @@ class AgentCoreMemory:
         previous, written = await self._list_ids(), 0
         unique = list({pattern.uid: pattern for pattern in patterns}.values())
         try:
-            for batch in _some(unique):
+            for batch in _split_batches(unique):
                 await self._create(batch)
                 written += len(batch)
                 await self._delete([record for pattern in batch for record in previous[_namespace(pattern.uid)]])
@@ -68,8 +70,8 @@ class AgentCoreMemory:
             await self._delete([record for uid in uids for record in ids.pop(_namespace(uid), [])])
 
     async def _list_records(self) -> list[dict[str, Any]]:
-        ask = partial(self._ask, "list_memory_records", namespacePath=_PLACE, maxResults=_MOST)
-        return await aws.all_pages(ask, "memoryRecordSummaries")
+        list_page = partial(self._call, "list_memory_records", namespacePath=_NAMESPACE_PREFIX, maxResults=_MAX_RESULTS)
+        return await aws.all_pages(list_page, "memoryRecordSummaries")
 
     async def _list_ids(self) -> defaultdict[str, list[str]]:
         """Return the IDs of all records by namespace."""
@@ -82,35 +84,37 @@ class AgentCoreMemory:
     async def _create(self, patterns: Sequence[Pattern]) -> None:
         records = [
             {
-                "requestIdentifier": _name(pattern.uid),
+                "requestIdentifier": _hash_uid(pattern.uid),
                 "namespaces": [_namespace(pattern.uid)],
                 "content": {"text": pattern.stored()},
                 "timestamp": self._now(),
             }
             for pattern in patterns
         ]
-        response = await self._ask("batch_create_memory_records", records=records)
+        response = await self._call("batch_create_memory_records", records=records)
         if failed := response["failedRecords"]:
-            raise StoreError(f"{len(failed)} of {len(records)} were not kept: {failed[0].get('errorMessage', '')}")
+            raise StoreError(
+                f"{len(failed)} of {len(records)} records were not stored: {failed[0].get('errorMessage', '')}"
+            )
 
     async def _delete(self, ids: Sequence[str]) -> None:
-        for start in range(0, len(ids), _AT_ONCE):
-            records = [{"memoryRecordId": record} for record in ids[start : start + _AT_ONCE]]
-            response = await self._ask("batch_delete_memory_records", records=records)
+        for start in range(0, len(ids), _BATCH_SIZE):
+            records = [{"memoryRecordId": record} for record in ids[start : start + _BATCH_SIZE]]
+            response = await self._call("batch_delete_memory_records", records=records)
             if failed := response["failedRecords"]:
                 raise StoreError(f"{len(failed)} records were not deleted: {failed[0].get('errorMessage', '')}")
 
-    async def _ask(self, operation: str, **arguments: Any) -> dict[str, Any]:
+    async def _call(self, operation: str, **arguments: Any) -> dict[str, Any]:
         options = self._options
-        told = {"memoryId": options["memory"], **arguments}
+        request = {"memoryId": options["memory"], **arguments}
         try:
             return await aws.request(
                 options,
                 "bedrock-agentcore",
                 options["region"],
                 operation,
-                told,
-                seconds=_SECONDS,
+                request,
+                seconds=_TIMEOUT_SECONDS,
                 attempts=aws.STORE_ATTEMPTS,
             )
         except aws.ServiceError as error:
@@ -125,17 +129,17 @@ def _newest(records: Sequence[dict[str, Any]]) -> list[dict[str, Any]]:
 
 
 def _namespace(uid: str) -> str:
-    return f"{_PLACE}/{_name(uid)}"
+    return f"{_NAMESPACE_PREFIX}/{_hash_uid(uid)}"
 
 
-def _name(uid: str) -> str:
-    """Of a namespace, in which no dot may be."""
+def _hash_uid(uid: str) -> str:
+    """Hash a UID into a namespace segment, which must not contain dots."""
     return hashlib.sha256(uid.encode()).hexdigest()[:32]
 
 
-def _some(patterns: Sequence[Pattern]) -> Iterator[Sequence[Pattern]]:
-    for start in range(0, len(patterns), _AT_ONCE):
-        yield patterns[start : start + _AT_ONCE]
+def _split_batches(patterns: Sequence[Pattern]) -> Iterator[Sequence[Pattern]]:
+    for start in range(0, len(patterns), _BATCH_SIZE):
+        yield patterns[start : start + _BATCH_SIZE]
 
 
 def _check(options: Options) -> None:

@@ -20,14 +20,14 @@ from incident_commander.errors import StoreError
 from incident_commander.ports import Driver, Options, Similar
 
 _SETTINGS = {
-    "region": "where it is, for example eu-central-1",
-    "knowledgeBase": "its ID, for example ABCDEFGHIJ",
+    "region": "AWS Region, for example eu-central-1",
+    "knowledgeBase": "knowledge base ID, for example ABCDEFGHIJ",
     **SETTINGS,
     **aws.SETTINGS,
 }
-_SECONDS = 10.0
-_LONGEST, _MOST = 20_000, 100
-"""Characters of a question, and results, that the service takes."""
+_TIMEOUT_SECONDS = 10.0
+_MAX_QUERY_LENGTH, _MAX_RESULTS = 20_000, 100
+"""Limits of the ``Retrieve`` API."""
 _VECTOR, _MANAGED = "vectorSearchConfiguration", "managedSearchConfiguration"
 _DATE_KEY = re.compile(r"_?(incident[ _]?)?(date|started|began|created)(_?at)?", re.IGNORECASE)
 _DATE_LINE = re.compile(rf"^[-*| ]*{_DATE_KEY.pattern}[*_ ]*[:|](?P<value>.+)", re.IGNORECASE | re.MULTILINE)
@@ -44,16 +44,18 @@ class KnowledgeBase:
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
         """See ``ports.PatternStore``."""
         options, hits = self._options, await self._retrieve(text, most)
-        found = ((_pattern(hit), float(hit.get("score", 0))) for hit in hits)
-        return [Similar(one, score, ()) for one, score in found if one is not None and score >= least(options)]
+        scored = ((_parse_hit(hit), float(hit.get("score", 0))) for hit in hits)
+        return [
+            Similar(pattern, score, ()) for pattern, score in scored if pattern is not None and score >= least(options)
+        ]
 
     async def _retrieve(self, text: str, limit: int) -> list[dict[str, Any]]:
         """Return matching chunks. A managed knowledge base is recognised by its rejection of vector search."""
         options, search = self._options, self._search
         arguments = {
             "knowledgeBaseId": options["knowledgeBase"],
-            "retrievalQuery": {"text": text[:_LONGEST]},
-            "retrievalConfiguration": {search: {"numberOfResults": min(limit, _MOST)}},
+            "retrievalQuery": {"text": text[:_MAX_QUERY_LENGTH]},
+            "retrievalConfiguration": {search: {"numberOfResults": min(limit, _MAX_RESULTS)}},
         }
         try:
             response = await aws.request(
@@ -62,7 +64,7 @@ class KnowledgeBase:
                 options["region"],
                 "retrieve",
                 arguments,
-                seconds=_SECONDS,
+                seconds=_TIMEOUT_SECONDS,
                 attempts=aws.STORE_ATTEMPTS,
             )
         except aws.ServiceError as error:
@@ -73,32 +75,32 @@ class KnowledgeBase:
         return list(response["retrievalResults"])
 
     async def listed(self) -> Sequence[Pattern]:
-        """Raises ``StoreError``."""
-        raise StoreError("a knowledge base holds what its data source has: look there, and delete there")
+        """Raise ``StoreError``, because listing is not supported."""
+        raise StoreError("a knowledge base cannot be listed; view or delete documents in its data source")
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
-        """Raises ``StoreError``."""
-        raise StoreError("a knowledge base is filled by its data source: put the files there, and let it sync")
+        """Raise ``StoreError``, because the store is read-only."""
+        raise StoreError("a knowledge base is read-only; add the files to its data source and sync it")
 
     async def forget(self, uids: Collection[str]) -> None:
-        """Raises ``StoreError``."""
-        raise StoreError("a knowledge base forgets what its data source no longer has: delete it there")
+        """Raise ``StoreError``, because the store is read-only."""
+        raise StoreError("a knowledge base is read-only; delete the documents from its data source and sync it")
 
 
-def _pattern(found: Mapping[str, Any]) -> Pattern | None:
-    """What a part of a page says. Each kind of source has the address under a name of its own."""
-    places = [one for one in found.get("location", {}).values() if isinstance(one, Mapping)]
-    address = next((str(place[name]) for place in places for name in ("url", "uri") if name in place), "")
-    text = found["content"].get("text", "")
+def _parse_hit(hit: Mapping[str, Any]) -> Pattern | None:
+    """Convert a retrieved chunk to a Pattern. The location key depends on the data source type."""
+    locations = [value for value in hit.get("location", {}).values() if isinstance(value, Mapping)]
+    address = next((str(location[name]) for location in locations for name in ("url", "uri") if name in location), "")
+    text = hit["content"].get("text", "")
     if not text.strip():
         return None
     name = unquote(PurePosixPath(address).name) or "page"
-    header = _build_header(name, text, found.get("metadata") or {})
+    header = _build_header(name, text, hit.get("metadata") or {})
     try:
         page = post_mortem.pattern(name, header + text)
     except Unusable:
         return None
-    source = address or found.get("documentId") or text
+    source = address or hit.get("documentId") or text
     uid = f"knowledge-base-{hashlib.sha256(source.encode()).hexdigest()[:16]}"
     links = list(dict.fromkeys([*link(_browser_url(address)), *page.links]))[:MOST_LINKS]
     return page.model_copy(update={"uid": uid, "links": links, "source": "knowledge base"})

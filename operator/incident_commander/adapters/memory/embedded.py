@@ -1,4 +1,4 @@
-"""Past Incidents in a file; beside a large one an index, which is made again whenever it does not fit the file."""
+"""A local store for past Incidents. Large stores get a search index that is rebuilt when stale."""
 
 from __future__ import annotations
 
@@ -18,11 +18,11 @@ from incident_commander.evidence.texts import near
 from incident_commander.ports import Similar
 
 _VERSION = version("incident-commander")
-"""Another one may make other terms of a text."""
-_FEW = 5_000
-"""So many are searched as those that a cluster keeps, without an index."""
-_SPARE = 20
-"""So many more are taken of the index than are wanted."""
+"""Part of the index key, because tokenisation can change between releases."""
+_MAX_UNINDEXED_PATTERNS = 5_000
+"""Stores up to this size are scanned without an index."""
+_EXTRA_HITS = 20
+"""Additional index hits to fetch for rescoring."""
 _ROUNDING = 1e-5
 
 
@@ -33,10 +33,10 @@ class EmbeddedStore:
         self._file = PatternFile(path)
         self._indexes = path.with_name(f"{path.name}-index")
         self._opened: dict[str, NearTexts] = {}
-        """The one in use, by the state of the file."""
+        """The open index, keyed by the file's state."""
 
     def close(self) -> None:
-        """Let go of the file."""
+        """Close the database."""
         self._file.close()
 
     def __len__(self) -> int:
@@ -45,20 +45,20 @@ class EmbeddedStore:
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
         """See ``PatternStore``."""
         index = self.index()
-        found = near(text, await self.listed()) if index is None else self._indexed(index, text, most)
-        return sorted(found, key=lambda one: one.share, reverse=True)[:most]
+        matches = near(text, await self.listed()) if index is None else self._search_index(index, text, most)
+        return sorted(matches, key=lambda match: match.share, reverse=True)[:most]
 
-    def _indexed(self, index: NearTexts, text: str, most: int) -> list[Similar]:
-        """Those that the index has first, and those after them that may be nearer than it knows."""
+    def _search_index(self, index: NearTexts, text: str, most: int) -> list[Similar]:
+        """Rescore the top index hits, and any further hits whose upper bound could outrank them."""
         search = index.search(text)
 
-        def compared(numbers: Sequence[int]) -> list[Similar]:
-            return [*search.among((one, Counter(terms(one.text))) for one in self._file.patterns(numbers))]
+        def rescore(numbers: Sequence[int]) -> list[Similar]:
+            return [*search.among((item, Counter(terms(item.text))) for item in self._file.patterns(numbers))]
 
-        nearest = index.nearest(search, most + _SPARE)
-        found = compared([number for number, _ in nearest[:most]])
-        bar = min(one.share for one in found) if len(found) == most else ALIKE
-        return found + compared([number for number, share in nearest[most:] if share > bar + _ROUNDING])
+        nearest = index.nearest(search, most + _EXTRA_HITS)
+        matches = rescore([number for number, _ in nearest[:most]])
+        threshold = min(item.share for item in matches) if len(matches) == most else ALIKE
+        return matches + rescore([number for number, share in nearest[most:] if share > threshold + _ROUNDING])
 
     async def listed(self) -> Sequence[Pattern]:
         """See ``PatternStore``."""
@@ -75,15 +75,15 @@ class EmbeddedStore:
         self._drop_indexes()
 
     def index(self) -> NearTexts | None:
-        """That of the file as it is now, made if need be; None: there are too few for one. Raises ``StoreError``."""
+        """Return a current index, building it if needed, or None for a small store. Raises ``StoreError``."""
         state = hashlib.sha256(f"{_VERSION} {self._file.state()}".encode()).hexdigest()[:16]
         if state not in self._opened:
-            if len(self) <= _FEW:
+            if len(self) <= _MAX_UNINDEXED_PATTERNS:
                 return None
-            self._opened = {state: self._index_in(self._indexes / state)}
+            self._opened = {state: self._open_or_build_index(self._indexes / state)}
         return self._opened[state]
 
-    def _index_in(self, folder: Path) -> NearTexts:
+    def _open_or_build_index(self, folder: Path) -> NearTexts:
         try:
             return NearTexts(folder)
         except (OSError, ValueError):
@@ -96,5 +96,5 @@ class EmbeddedStore:
             raise StoreError(f"{self._indexes} cannot be written: {error}") from error
 
     def _drop_indexes(self) -> None:
-        """They have the words of what was replaced or forgotten."""
+        """Delete the indexes, which still contain terms from replaced or deleted entries."""
         shutil.rmtree(self._indexes, ignore_errors=True)

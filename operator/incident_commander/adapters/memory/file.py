@@ -1,4 +1,4 @@
-"""Past Incidents in a file: SQLite. It is the truth; what is searched is built from it."""
+"""The SQLite database of past Incidents, from which search indexes are built."""
 
 from __future__ import annotations
 
@@ -19,49 +19,52 @@ CREATE TABLE patterns (
 ) STRICT;
 CREATE INDEX by_namespace ON patterns (namespace, began);
 """
-_PATIENCE = 10.0
-"""Seconds that another process may write."""
+_BUSY_TIMEOUT_SECONDS = 10.0
+"""How long to wait for another process's write lock."""
 
 
 class PatternFile:
-    """Raises ``StoreError`` throughout. Several processes may use one file of a local disk."""
+    """A database that processes can share on a local disk. All methods raise ``StoreError`` on failure."""
 
     def __init__(self, path: Path) -> None:
         self._path = path
-        with self._said("opened"):
+        with self._wrap_errors("opened"):
             path.parent.mkdir(parents=True, exist_ok=True)
-            self._db = sqlite3.connect(path, timeout=_PATIENCE, isolation_level=None)
-            # What is deleted is overwritten. What was written outlasts a loss of power.
+            self._db = sqlite3.connect(path, timeout=_BUSY_TIMEOUT_SECONDS, isolation_level=None)
+            # Overwrite deleted content, and make commits survive a power loss.
             self._db.executescript("PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA secure_delete=ON;")
             path.chmod(0o600)
             self._prepare()
 
     def close(self) -> None:
-        """Let go of the file."""
+        """Close the database."""
         self._db.close()
 
     def __len__(self) -> int:
-        with self._said("read"):
+        with self._wrap_errors("read"):
             return int(self._db.execute("SELECT count(*) FROM patterns").fetchone()[0])
 
     def state(self) -> str:
-        """Another one after each change, by whatever process, and of another file."""
-        with self._said("read"):
+        """Return a token that changes whenever any process modifies or replaces the database."""
+        with self._wrap_errors("read"):
             changes = self._db.execute("SELECT seq FROM sqlite_sequence").fetchone()
             last = self._db.execute("SELECT body FROM patterns ORDER BY number DESC LIMIT 1").fetchone()
         return f"{changes} {last}"
 
     def write(self, patterns: Sequence[Pattern]) -> None:
-        """All of them, or none; each in the place of the one with its UID."""
-        rows = ((one.uid, one.namespace, one.began.timestamp(), one.text, one.stored()) for one in patterns)
-        with self._said("written"), self._transaction():
+        """Insert or replace patterns by UID in one transaction."""
+        rows = (
+            (pattern.uid, pattern.namespace, pattern.began.timestamp(), pattern.text, pattern.stored())
+            for pattern in patterns
+        )
+        with self._wrap_errors("written"), self._transaction():
             self._db.executemany(
                 "REPLACE INTO patterns (uid, namespace, began, text, body) VALUES (?, ?, ?, ?, ?)", rows
             )
 
     def delete(self, uids: Collection[str]) -> None:
-        """For good: nothing of them stays in the file."""
-        with self._said("written"):
+        """Delete patterns and erase their content from the file."""
+        with self._wrap_errors("written"):
             with self._transaction():
                 self._db.executemany("DELETE FROM patterns WHERE uid = ?", ((uid,) for uid in uids))
                 # The counter of AUTOINCREMENT may be raised by hand: https://sqlite.org/autoinc.html
@@ -69,8 +72,8 @@ class PatternFile:
             self._db.execute("PRAGMA wal_checkpoint(TRUNCATE)")
 
     def patterns(self, numbers: Sequence[int]) -> list[Pattern]:
-        """Those with these numbers, the latest first."""
-        with self._said("read"):
+        """Return the patterns with these row numbers, newest first."""
+        with self._wrap_errors("read"):
             rows = self._db.execute(
                 "SELECT body FROM patterns WHERE number IN (SELECT value FROM json_each(?)) ORDER BY began DESC",
                 (json.dumps(numbers),),
@@ -78,22 +81,22 @@ class PatternFile:
             return [pattern for (body,) in rows if (pattern := pattern_in(body))]
 
     def all(self) -> Iterator[Pattern]:
-        """The oldest first."""
-        with self._said("read"):
+        """Yield all patterns, oldest first."""
+        with self._wrap_errors("read"):
             for (body,) in self._db.execute("SELECT body FROM patterns ORDER BY began, number"):
                 if pattern := pattern_in(body):
                     yield pattern
 
     def texts(self) -> Iterator[tuple[int, str]]:
-        """Of all, with their numbers."""
-        with self._said("read"):
+        """Yield the row number and text of each pattern."""
+        with self._wrap_errors("read"):
             yield from self._db.execute("SELECT number, text FROM patterns ORDER BY number")
 
     def _prepare(self) -> None:
         with self._transaction():
             version = self._db.execute("PRAGMA user_version").fetchone()[0]
             if version > _VERSION:
-                raise StoreError(f"{self._path} was written by a newer version of this program")
+                raise StoreError(f"{self._path} was written by a newer version of Incident Commander")
             if not version:
                 for statement in filter(str.strip, _TABLES.split(";")):
                     self._db.execute(statement)
@@ -110,7 +113,7 @@ class PatternFile:
         self._db.execute("COMMIT")
 
     @contextlib.contextmanager
-    def _said(self, done: str) -> Iterator[None]:
+    def _wrap_errors(self, done: str) -> Iterator[None]:
         try:
             yield
         except (sqlite3.Error, OSError) as error:

@@ -1,6 +1,6 @@
 """Amazon S3 Vectors, searched by words (BM25): an index in ``ENHANCED`` mode with one dimension.
 
-Vectors of models found no more than words do (docs/figures.md), so each has the same number. The index needs ``text``
+Embeddings did not outperform keyword search, so all vectors are the same constant. The index needs ``text``
 as a searchable metadata key, and both ``text`` and ``pattern`` as non-filterable keys: filterable metadata is
 limited to 2 KB.
 """
@@ -21,15 +21,15 @@ from incident_commander.evidence.terms import terms, wanted
 from incident_commander.ports import Driver, Options, Similar
 
 _SETTINGS = {
-    "region": "where it is, for example eu-central-1",
+    "region": "AWS Region, for example eu-central-1",
     "bucket": "name of the vector bucket",
     "index": "name of the vector index",
     **BM25_SETTINGS,
     **aws.SETTINGS,
 }
-_SECONDS = 10.0
-_AT_ONCE, _MOST, _LONGEST = 500, 100, 1024
-"""Vectors of one write, results, and characters of a question, that the service takes."""
+_TIMEOUT_SECONDS = 10.0
+_BATCH_SIZE, _MAX_RESULTS, _MAX_QUERY_LENGTH = 500, 100, 1024
+"""S3 Vectors API limits."""
 
 
 class VectorIndex:
@@ -40,54 +40,62 @@ class VectorIndex:
 
     async def nearest(self, text: str, most: int) -> Sequence[Similar]:
         """See ``ports.PatternStore``."""
-        words = wanted(text)[:_LONGEST]
-        if not words:
+        query = wanted(text)[:_MAX_QUERY_LENGTH]
+        if not query:
             return []
-        asked = [{"text": words, "metadataKey": "text"}]
-        answer = await self._ask(
-            "query_vectors", topK=min(most, _MOST), queryTexts=asked, returnMetadata=True, returnScores=True
+        queries = [{"text": query, "metadataKey": "text"}]
+        response = await self._call(
+            "query_vectors", topK=min(most, _MAX_RESULTS), queryTexts=queries, returnMetadata=True, returnScores=True
         )
-        least, found = least_bm25(self._options), []
-        for one in answer["vectors"]:
-            score = max((float(of["score"]) for of in one.get("scores", {}).get("bm25Scores", [])), default=0.0)
-            pattern = pattern_in(fields.text(one, "metadata", "pattern"))
-            if pattern is not None and score >= least:
-                found.append(Similar(pattern, share(score, least), ()))
-        return found
+        min_score, matches = least_bm25(self._options), []
+        for vector in response["vectors"]:
+            score = max(
+                (float(entry["score"]) for entry in vector.get("scores", {}).get("bm25Scores", [])), default=0.0
+            )
+            pattern = pattern_in(fields.text(vector, "metadata", "pattern"))
+            if pattern is not None and score >= min_score:
+                matches.append(Similar(pattern, share(score, min_score), ()))
+        return matches
 
     async def listed(self) -> Sequence[Pattern]:
         """See ``ports.PatternStore``."""
-        vectors = await aws.all_pages(partial(self._ask, "list_vectors", returnMetadata=True), "vectors")
-        return [*filter(None, (pattern_in(fields.text(one, "metadata", "pattern")) for one in vectors))]
+        vectors = await aws.all_pages(partial(self._call, "list_vectors", returnMetadata=True), "vectors")
+        return [*filter(None, (pattern_in(fields.text(vector, "metadata", "pattern")) for vector in vectors))]
 
     async def keep(self, patterns: Sequence[Pattern]) -> None:
         """See ``ports.PatternStore``."""
         vectors = [
             {
-                "key": one.uid,
+                "key": pattern.uid,
                 "data": {"float32": [1.0]},
                 "metadata": {
-                    "text": " ".join(terms(one.text)),
-                    "pattern": one.stored(),
+                    "text": " ".join(terms(pattern.text)),
+                    "pattern": pattern.stored(),
                 },
             }
-            for one in patterns
+            for pattern in patterns
         ]
-        for start in range(0, len(vectors), _AT_ONCE):
-            await self._ask("put_vectors", vectors=vectors[start : start + _AT_ONCE])
+        for start in range(0, len(vectors), _BATCH_SIZE):
+            await self._call("put_vectors", vectors=vectors[start : start + _BATCH_SIZE])
 
     async def forget(self, uids: Collection[str]) -> None:
         """See ``ports.PatternStore``."""
         keys = [*uids]
-        for start in range(0, len(keys), _AT_ONCE):
-            await self._ask("delete_vectors", keys=keys[start : start + _AT_ONCE])
+        for start in range(0, len(keys), _BATCH_SIZE):
+            await self._call("delete_vectors", keys=keys[start : start + _BATCH_SIZE])
 
-    async def _ask(self, operation: str, **arguments: Any) -> dict[str, Any]:
+    async def _call(self, operation: str, **arguments: Any) -> dict[str, Any]:
         options = self._options
-        told = {"vectorBucketName": options["bucket"], "indexName": options["index"], **arguments}
+        request = {"vectorBucketName": options["bucket"], "indexName": options["index"], **arguments}
         try:
             return await aws.request(
-                options, "s3vectors", options["region"], operation, told, seconds=_SECONDS, attempts=aws.STORE_ATTEMPTS
+                options,
+                "s3vectors",
+                options["region"],
+                operation,
+                request,
+                seconds=_TIMEOUT_SECONDS,
+                attempts=aws.STORE_ATTEMPTS,
             )
         except aws.ServiceError as error:
             hint = "; create the index with text and pattern in nonFilterableMetadataKeys"

@@ -1,4 +1,4 @@
-"""Which of many texts have the terms of another one, rare terms first (BM25), by an index of tantivy on disk."""
+"""BM25 search over an on-disk tantivy index."""
 
 from __future__ import annotations
 
@@ -13,16 +13,16 @@ import tantivy
 from incident_commander.evidence.terms import as_written, rarity, terms
 from incident_commander.evidence.texts import Search
 
-_HEAP = 50_000_000
+_HEAP_BYTES = 50_000_000
 """Bytes that the writer may use before it begins another segment."""
-_SLIGHT = 0.002
-"""A term that counts less of all is one that nearly every text has: to look it up takes most of the time."""
+_MIN_TERM_WEIGHT = 0.002
+"""Terms below this fraction of the query weight are skipped. They match most texts and dominate search time."""
 _TERMS = "terms"
-"""The file that says how many terms all texts have together."""
+"""The file that stores the total term count."""
 
 
 class NearTexts:
-    """Each by the number of its pattern. It never changes. Raises ``OSError``, and ``ValueError`` as tantivy does."""
+    """An immutable index keyed by pattern number. Raises ``OSError``, or ``ValueError`` from tantivy."""
 
     def __init__(self, folder: Path) -> None:
         self._terms = int((folder / _TERMS).read_text(encoding="ascii"))
@@ -31,47 +31,52 @@ class NearTexts:
         self._searcher = self._index.searcher()
 
     def search(self, text: str) -> Search:
-        """What each of its terms counts here."""
-        asked, texts = as_written(text), self._searcher.num_docs
-        counts = {term: rarity(term, texts, self._searcher.doc_freq("text", term)) for term in asked}
-        return Search(asked, counts, self._terms / texts)
+        """Build a query whose terms are weighted by their rarity in this index."""
+        query_terms, texts = as_written(text), self._searcher.num_docs
+        weights = {term: rarity(term, texts, self._searcher.doc_freq("text", term)) for term in query_terms}
+        return Search(query_terms, weights, self._terms / texts)
 
     def nearest(self, search: Search, most: int) -> list[tuple[int, float]]:
-        """The nearest first, with the share that each has at most: lengths are rounded down (``fieldnorm/code.rs``)."""
-        all_ = sum(search.counts.values())
-        telling = {term: count for term, count in search.counts.items() if count > _SLIGHT * all_}
-        unasked = 1 - sum(telling.values()) / all_ if all_ else 0.0
-        asked = [(tantivy.Occur.Should, self._weighed(term, count)) for term, count in telling.items()]
-        found = self._searcher.search(tantivy.Query.boolean_query(asked), most, count=False).hits
-        numbers = self._searcher.fast_field_values("number", [address for _, address in found])
-        pairs = zip(numbers, found, strict=True)
-        return [(number, points / search.whole + unasked) for number, (points, _) in pairs if isinstance(number, int)]
+        """Return pattern numbers and scores, best first.
 
-    def _weighed(self, term: str, count: float) -> tantivy.Query:
-        """In the place of tantivy's own weight (``idf`` in its ``query/bm25.rs``)."""
-        having = self._searcher.doc_freq("text", term)
-        own = log(1 + (self._searcher.num_docs - having + 0.5) / (having + 0.5))
+        Scores are upper bounds, because tantivy rounds lengths down (``fieldnorm/code.rs``).
+        """
+        total = sum(search.counts.values())
+        significant = {term: count for term, count in search.counts.items() if count > _MIN_TERM_WEIGHT * total}
+        skipped_weight = 1 - sum(significant.values()) / total if total else 0.0
+        clauses = [(tantivy.Occur.Should, self._build_term_query(term, count)) for term, count in significant.items()]
+        hits = self._searcher.search(tantivy.Query.boolean_query(clauses), most, count=False).hits
+        numbers = self._searcher.fast_field_values("number", [address for _, address in hits])
+        pairs = zip(numbers, hits, strict=True)
+        return [
+            (number, points / search.whole + skipped_weight) for number, (points, _) in pairs if isinstance(number, int)
+        ]
+
+    def _build_term_query(self, term: str, weight: float) -> tantivy.Query:
+        """Build a term query whose weight replaces tantivy's ``idf`` (``query/bm25.rs``)."""
+        frequency = self._searcher.doc_freq("text", term)
+        idf = log(1 + (self._searcher.num_docs - frequency + 0.5) / (frequency + 0.5))
         return tantivy.Query.boost_query(
-            tantivy.Query.term_query(self._index.schema, "text", term, "freq"), count / own
+            tantivy.Query.term_query(self._index.schema, "text", term, "freq"), weight / idf
         )
 
 
 def write_index(folder: Path, texts: Iterable[tuple[int, str]]) -> None:
-    """Whole or not at all; where another process was first, that one's stands. Raises as ``NearTexts`` does."""
+    """Write an index atomically, unless another process does so first. Raises ``OSError`` or ``ValueError``."""
     builder = tantivy.SchemaBuilder()
     builder.add_integer_field("number", fast=True)
     builder.add_text_field("text", tokenizer_name="whitespace", index_option="freq")
     draft = Path(tempfile.mkdtemp(dir=folder.parent))
     try:
-        writer = tantivy.Index(builder.build(), str(draft)).writer(heap_size=_HEAP, num_threads=1)
-        all_ = 0
+        writer = tantivy.Index(builder.build(), str(draft)).writer(heap_size=_HEAP_BYTES, num_threads=1)
+        total = 0
         for number, text in texts:
-            there = terms(text)
-            all_ += len(there)
-            writer.add_document(tantivy.Document(number=number, text=" ".join(there)))
+            tokens = terms(text)
+            total += len(tokens)
+            writer.add_document(tantivy.Document(number=number, text=" ".join(tokens)))
         writer.commit()
         writer.wait_merging_threads()
-        (draft / _TERMS).write_text(str(all_), encoding="ascii")
+        (draft / _TERMS).write_text(str(total), encoding="ascii")
         draft.rename(folder)
     except OSError:
         if not folder.is_dir():

@@ -1,4 +1,4 @@
-"""Prometheus and Alertmanager, or whatever speaks their HTTP APIs: Thanos, Mimir, VictoriaMetrics."""
+"""Clients for Prometheus, Alertmanager and compatible APIs (Thanos, Mimir, VictoriaMetrics)."""
 
 from incident_commander.moved import names_of
 

@@ -1,4 +1,4 @@
-"""What a Prometheus, or who stands before it, wants of those who ask: a login, a tenant, a CA to trust."""
+"""Credentials, tenant headers and CA for Prometheus or its proxy."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _HEADER = re.compile(r"(?P<name>[!#$%&'*+.^_`|~0-9A-Za-z-]+)[ \t]*:[ \t]*(?P<val
 
 @dataclass(frozen=True, slots=True)
 class PrometheusAccess:
-    """``ca_file`` (PEM) is what is trusted in place of the public authorities.
+    """Prometheus access settings. ``ca_file`` (PEM) replaces the system trust store.
 
     Files are read for each request, so that they may be rotated. ``headers_file`` has one ``Name: value`` a line.
     """
@@ -27,11 +27,11 @@ class PrometheusAccess:
     headers: Mapping[str, str] = field(default_factory=dict)
     headers_file: Path | None = None
     ca: str = ""
-    """What a ``ca_file`` holds, for who reads it from a Secret."""
+    """Inline PEM alternative to ``ca_file``, for callers that read a Secret."""
 
     @classmethod
     def of(cls, settings: Settings) -> PrometheusAccess:
-        """As the settings of a process say."""
+        """Create an instance from the process settings."""
         return cls(
             settings.prometheus_token_file,
             settings.prometheus_ca_file,
@@ -40,24 +40,24 @@ class PrometheusAccess:
         )
 
     def read_headers(self) -> dict[str, str]:
-        """All that are to be sent. Raises ``MetricsUnavailable``, which names the setting."""
-        found = dict(self.headers)
+        """Return the request headers. Raises ``MetricsUnavailable`` naming the invalid setting."""
+        headers = dict(self.headers)
         if self.headers_file is not None:
-            for number, line in enumerate(_text("PROMETHEUS_HEADERS_FILE", self.headers_file).splitlines(), 1):
+            for number, line in enumerate(_read_file("PROMETHEUS_HEADERS_FILE", self.headers_file).splitlines(), 1):
                 header = _HEADER.fullmatch(line.strip())
                 if header is not None:
-                    found[header["name"]] = header["value"]
+                    headers[header["name"]] = header["value"]
                 elif line.strip():
                     raise MetricsUnavailable(
-                        f"{PREFIX}PROMETHEUS_HEADERS_FILE: line {number} of {self.headers_file} is no header, such as "
-                        "X-Scope-OrgID: team-a"
+                        f"{PREFIX}PROMETHEUS_HEADERS_FILE: line {number} of {self.headers_file} is not a header such "
+                        "as X-Scope-OrgID: team-a"
                     )
         if self.token_file is not None:
-            found["Authorization"] = f"Bearer {_text('PROMETHEUS_TOKEN_FILE', self.token_file).strip()}"
-        return found
+            headers["Authorization"] = f"Bearer {_read_file('PROMETHEUS_TOKEN_FILE', self.token_file).strip()}"
+        return headers
 
     def tls(self) -> ClientTls:
-        """How Prometheus' certificate is judged. Raises ``ConfigurationError``, which names the file."""
+        """Build the TLS context. Raises ``ConfigurationError`` naming the invalid CA file."""
         try:
             return ClientTls(self.ca_file, pem=self.ca)
         except (OSError, ssl.SSLError) as error:
@@ -67,7 +67,7 @@ class PrometheusAccess:
             ) from error
 
 
-def _text(setting: str, path: Path) -> str:
+def _read_file(setting: str, path: Path) -> str:
     try:
         return path.read_text(encoding="utf-8")
     except (OSError, UnicodeDecodeError) as error:

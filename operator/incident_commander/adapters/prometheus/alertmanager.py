@@ -1,4 +1,4 @@
-"""The alerts that are active, as Alertmanager's API tells them."""
+"""Reading of active alerts from the Alertmanager API."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from incident_commander.intake.bounds import bounded, bounded_maps
 from incident_commander.intake.fingerprint import fingerprint
 from incident_commander.intake.target import TARGET_LABELS
 
-_LARGEST = 16 * 1024 * 1024
-_SECONDS = 10.0
+_MAX_RESPONSE_BYTES = 16 * 1024 * 1024
+_TIMEOUT_SECONDS = 10.0
 
 
 async def active_alerts(url: str) -> list[dict[str, Any]]:
-    """What ``GET /api/v2/alerts`` answers, without silenced and inhibited ones.
+    """Fetch the active alerts, excluding silenced and inhibited ones.
 
-    Raises ``ConfigurationError`` for what is no URL and ``Unavailable`` for every other trouble.
+    Raises ``ConfigurationError`` for an invalid URL and ``Unavailable`` for other failures.
     """
     return await _get_alerts(url, suppressed=False)
 
@@ -39,47 +39,47 @@ async def _get_alerts(url: str, *, suppressed: bool) -> list[dict[str, Any]]:
 
     base = URL(url)
     if base.scheme not in ("http", "https") or not base.host:
-        raise ConfigurationError(f"{url!r} is no address of an Alertmanager, such as http://alertmanager:9093")
+        raise ConfigurationError(f"{url!r} is not an Alertmanager URL such as http://alertmanager:9093")
     include = str(suppressed).lower()
-    where = base / "api/v2/alerts" % {"active": "true", "silenced": include, "inhibited": include}
-    timeout = aiohttp.ClientTimeout(total=_SECONDS, connect=5)
+    endpoint = base / "api/v2/alerts" % {"active": "true", "silenced": include, "inhibited": include}
+    timeout = aiohttp.ClientTimeout(total=_TIMEOUT_SECONDS, connect=5)
     try:
         async with (
             aiohttp.ClientSession(timeout=timeout) as session,
-            session.get(where, proxy=environment_proxy(where)) as answer,
+            session.get(endpoint, proxy=environment_proxy(endpoint)) as response,
         ):
-            body = await body_of(answer, _LARGEST + 1)
-            status = answer.status
+            body = await body_of(response, _MAX_RESPONSE_BYTES + 1)
+            status = response.status
     except (aiohttp.ClientError, OSError, TimeoutError) as error:
         raise Unavailable(f"{base.host}: {type(error).__name__}: {error}") from error
     try:
-        found = json.loads(body) if status == 200 and len(body) <= _LARGEST else None
+        alerts = json.loads(body) if status == 200 and len(body) <= _MAX_RESPONSE_BYTES else None
     except (ValueError, RecursionError):
-        found = None
-    if not isinstance(found, list):
-        raise Unavailable(f"{base.host}: {status}, and no list of alerts of at most {_LARGEST} bytes")
-    return [alert for alert in found if isinstance(alert, dict)]
+        alerts = None
+    if not isinstance(alerts, list):
+        raise Unavailable(f"{base.host}: {status}; expected a list of alerts of at most {_MAX_RESPONSE_BYTES} bytes")
+    return [alert for alert in alerts if isinstance(alert, dict)]
 
 
 def read_alerts(entries: Sequence[Any]) -> list[Alert]:
-    """Those of the entries that are alerts: with labels, and a time at which they started."""
-    found = []
+    """Convert API entries to Alerts, skipping those without labels or a start time."""
+    alerts = []
     for entry in entries:
         labels, starts_at = fields.strings(entry, "labels"), fields.moment(entry, "startsAt")
         if not labels or starts_at is None:
             continue
-        kept, annotations = bounded_maps(
+        bounded_labels, annotations = bounded_maps(
             labels, fields.strings(entry, "annotations"), first=("alertname", "severity", *TARGET_LABELS)
         )
-        found.append(
+        alerts.append(
             Alert(
                 fingerprint=bounded(fields.text(entry, "fingerprint"), 64) or fingerprint(labels),
                 status=AlertStatus.FIRING,
-                labels=kept,
+                labels=bounded_labels,
                 annotations=annotations,
                 starts_at=starts_at,
                 ends_at=fields.moment(entry, "endsAt"),
                 generator_url=bounded(fields.text(entry, "generatorURL")),
             )
         )
-    return found
+    return alerts

@@ -1,4 +1,4 @@
-"""What Prometheus' HTTP API answers, as series."""
+"""Parsing of Prometheus API responses."""
 
 from __future__ import annotations
 
@@ -8,25 +8,24 @@ from typing import Any
 
 from incident_commander.ports import Series
 
-_ABOUT_THE_QUERY = "PromQL "
-"""How Prometheus' remarks on an expression begin (``util/annotations``); other warnings are of stores that failed."""
+_QUERY_WARNING_PREFIX = "PromQL "
+"""Prefix of warnings about the expression (``util/annotations``). Other warnings indicate failed stores."""
 
 
 def missing(answer: Mapping[str, Any]) -> str:
-    """Why a successful answer lacks data; empty when it is whole.
+    """Return why a successful response is partial, or an empty string if it is complete.
 
-    VictoriaMetrics says ``isPartial``; Thanos, and a Prometheus with remote reads, warn of the store.
+    VictoriaMetrics sets ``isPartial``. Thanos and Prometheus remote read return warnings.
     """
     warnings = [str(warning) for warning in answer.get("warnings") or []]
-    gaps = [warning for warning in warnings if not warning.startswith(_ABOUT_THE_QUERY)]
-    return "; ".join(gaps[:3]) or ("a storage node did not answer (isPartial)" if answer.get("isPartial") else "")
+    gaps = [warning for warning in warnings if not warning.startswith(_QUERY_WARNING_PREFIX)]
+    return "; ".join(gaps[:3]) or ("a storage node did not respond (isPartial)" if answer.get("isPartial") else "")
 
 
 def parse_result(data: Mapping[str, Any]) -> list[Series]:
-    """Series from the ``data`` of an answer, without NaN points and without series that then have none.
+    """Parse a response's ``data``, dropping NaN points, native histograms and empty series.
 
-    Native histograms carry no single value and are left out. Raises KeyError, TypeError or ValueError
-    for another form.
+    Raises KeyError, TypeError or ValueError if it is malformed.
     """
     kind, result = data["resultType"], data["result"]
     if kind == "scalar":
@@ -38,7 +37,7 @@ def parse_result(data: Mapping[str, Any]) -> list[Series]:
     else:
         raise ValueError(f"resultType {kind!r}")
     series = (Series(labels=labels, points=tuple(_points(points))) for labels, points in rows)
-    return [one for one in series if one.points]
+    return [item for item in series if item.points]
 
 
 def _points(points: list[Any]) -> list[tuple[float, float]]:

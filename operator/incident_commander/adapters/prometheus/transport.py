@@ -1,4 +1,4 @@
-"""HTTP to one Prometheus: logged in, bounded in time and size, and never further than to whom it belongs."""
+"""HTTP transport to Prometheus, with time and size limits. Credentials are never sent to another host."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from incident_commander.adapters.proxy import environment_proxy
 from incident_commander.errors import ConfigurationError, MetricsUnavailable
 from incident_commander.settings import PREFIX
 
-_CHUNK = 65536
-_LONGEST_WAY = 5
+_CHUNK_BYTES = 65536
+_MAX_REDIRECTS = 5
 """Redirects that are followed."""
 
 
@@ -33,7 +33,7 @@ class PrometheusHttp:
         self._access = access
         self._tls = access.tls()
         self._timeout = aiohttp.ClientTimeout(total=timeout_seconds, connect=5)
-        self._largest = largest
+        self._max_bytes = largest
         self._session: aiohttp.ClientSession | None = None
 
     async def close(self) -> None:
@@ -42,10 +42,9 @@ class PrometheusHttp:
             await self._session.close()
 
     async def send(self, path: str, form: Mapping[str, str] | None = None) -> tuple[int, bytes]:
-        """POST of a form, or GET without one: the status and the answer.
+        """POST the form, or GET if there is none, and return the status and body.
 
-        Raises ``MetricsUnavailable``, and what aiohttp does. A redirect is followed with the same request, where a
-        browser would ask again without the query.
+        Redirects preserve the method and form. Raises ``MetricsUnavailable`` or an aiohttp error.
         """
         if self._session is None:
             self._session = aiohttp.ClientSession(connector=aiohttp.TCPConnector(ssl=self._tls), timeout=self._timeout)
@@ -53,7 +52,7 @@ class PrometheusHttp:
         if self._login is not None:
             secrets.setdefault("Authorization", self._login)
         url, proxy = self.base / path, self._proxy
-        for _ in range(_LONGEST_WAY + 1):
+        for _ in range(_MAX_REDIRECTS + 1):
             async with self._session.request(
                 "GET" if form is None else "POST",
                 url,
@@ -61,41 +60,42 @@ class PrometheusHttp:
                 headers={**secrets, "Accept": "application/json"},
                 proxy=proxy,
                 allow_redirects=False,
-            ) as answer:
-                location = answer.headers.get("Location")
-                if answer.status not in (301, 302, 303, 307, 308) or not location:
-                    return answer.status, await self._body(answer)
-                url = self._moved(path, url, url.join(URL(location)), secret=bool(secrets))
+            ) as response:
+                location = response.headers.get("Location")
+                if response.status not in (301, 302, 303, 307, 308) or not location:
+                    return response.status, await self._read_body(response)
+                url = self._check_redirect(path, url, url.join(URL(location)), secret=bool(secrets))
                 proxy = environment_proxy(url)
-        raise MetricsUnavailable(f"{self.base} redirects in circles, at last to {_shown(url)}")
+        raise MetricsUnavailable(f"{self.base} redirects too many times, last to {_redact_url(url)}")
 
-    def _moved(self, path: str, here: URL, there: URL, *, secret: bool) -> URL:
-        """Where to ask next. Raises ``MetricsUnavailable``, which says what to configure."""
-        found = there.path.rstrip("/")
-        if not found.endswith(f"/{path}"):
+    def _check_redirect(self, path: str, source: URL, target: URL, *, secret: bool) -> URL:
+        """Return the redirect target, or raise ``MetricsUnavailable`` if it is unsafe or not the API."""
+        target_path = target.path.rstrip("/")
+        if not target_path.endswith(f"/{path}"):
             raise MetricsUnavailable(
-                f"{self.base} redirects to {_shown(there)}, which is no Prometheus API (a login page?); "
-                f"{PREFIX}PROMETHEUS_URL must be the address below which /{path} itself answers"
+                f"{self.base} redirects to {_redact_url(target)}, which is not a Prometheus API (a login page?); "
+                f"{PREFIX}PROMETHEUS_URL must be the base URL that serves /{path}"
             )
-        if secret and (there.host != here.host or there.scheme not in (here.scheme, "https")):
+        if secret and (target.host != source.host or target.scheme not in (source.scheme, "https")):
             raise MetricsUnavailable(
-                f"{self.base} redirects to {there.scheme}://{there.host}, where no token or header is sent that was "
-                f"given for {here.host}; set {PREFIX}PROMETHEUS_URL to {_shown(there.with_path(found[: -len(path)]))}"
+                f"{self.base} redirects to {target.scheme}://{target.host}, which must not receive the credentials "
+                f"given for {source.host}; set {PREFIX}PROMETHEUS_URL to "
+                f"{_redact_url(target.with_path(target_path[: -len(path)]))}"
             )
-        return there
+        return target
 
-    async def _body(self, answer: aiohttp.ClientResponse) -> bytes:
+    async def _read_body(self, response: aiohttp.ClientResponse) -> bytes:
         body = bytearray()
-        async for chunk in answer.content.iter_chunked(_CHUNK):
+        async for chunk in response.content.iter_chunked(_CHUNK_BYTES):
             body += chunk
-            if len(body) > self._largest:
+            if len(body) > self._max_bytes:
                 raise MetricsUnavailable(
-                    f"{self.base}: an answer of more than {self._largest} bytes was refused; "
+                    f"{self.base}: a response of more than {self._max_bytes} bytes was refused; "
                     "the query selects too many series"
                 )
         return bytes(body)
 
 
-def _shown(url: URL) -> str:
-    """Without what may be secret."""
+def _redact_url(url: URL) -> str:
+    """Return the URL without credentials, query and fragment."""
     return str(url.with_user(None).with_query(None).with_fragment(None))

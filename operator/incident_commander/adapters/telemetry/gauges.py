@@ -1,4 +1,4 @@
-"""What stands, as one process sees it: open Incidents, the agents, the circuit breaker."""
+"""Gauges for open Incidents, agents and circuit breakers."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from incident_commander.adapters.telemetry.instruments.instrument import OPEN_PH
 
 @dataclass(frozen=True, slots=True)
 class Standing:
-    """The open Incidents of one phase: how many, and the longest time in it, in seconds."""
+    """The number of open Incidents in a phase, and the longest time spent in it."""
 
     count: int = 0
     longest_seconds: float = 0.0
 
 
 class IncidentGauges:
-    """Of a coordinator."""
+    """The coordinator's gauges for open Incidents."""
 
     def __init__(self, registry: CollectorRegistry) -> None:
         self._open = incidents.OPEN_INCIDENTS.make(registry)
@@ -29,7 +29,7 @@ class IncidentGauges:
         self._storms = incidents.OPEN_STORMS.make(registry)
 
     def show(self, phases: Mapping[str, Standing], storms: int) -> None:
-        """Phases that are not named have none."""
+        """Update the gauges, setting omitted phases to zero."""
         for phase in OPEN_PHASES:
             standing = phases.get(phase, Standing())
             self._open.labels(phase).set(standing.count)
@@ -39,7 +39,7 @@ class IncidentGauges:
 
 @dataclass(frozen=True, slots=True)
 class AgentState:
-    """What is known of one agent. Times are None where there is none."""
+    """An agent's state. Unknown times are None."""
 
     name: str
     role: str
@@ -51,7 +51,7 @@ class AgentState:
 
 @dataclass(frozen=True, slots=True)
 class Council:
-    """All agents, and what they could decide now: ``quorum`` 0 means nothing, as there are too few."""
+    """The agents and their voting capacity. ``quorum`` is 0 if there are too few members to decide."""
 
     agents: Sequence[AgentState]
     members: int
@@ -60,7 +60,7 @@ class Council:
 
 
 class AgentGauges:
-    """Of a coordinator. What cannot be read is not shown: an old value would look like a fresh one."""
+    """The coordinator's gauges for agents. Unreadable values are removed to avoid exporting stale data."""
 
     def __init__(self, registry: CollectorRegistry) -> None:
         self._heartbeat = consensus.AGENT_HEARTBEAT.make(registry)
@@ -70,7 +70,7 @@ class AgentGauges:
         self._council = consensus.CONSENSUS_MEMBERS.make(registry)
 
     def show(self, council: Council | None) -> None:
-        """None: the API server could not be asked."""
+        """Update the gauges, or clear them if ``council`` is None (API server unavailable)."""
         for gauge in (self._heartbeat, self._suspicion, self._quarantined, self._key_expiry, self._council):
             gauge.clear()
         if council is None:
@@ -85,14 +85,14 @@ class AgentGauges:
 
 
 class BreakerGauge:
-    """Of an executor. Not shown while the state is not known."""
+    """The executor's circuit breaker gauges."""
 
     def __init__(self, registry: CollectorRegistry) -> None:
         self._tripped = incidents.CIRCUIT_BREAKER_STATE.make(registry)
         self._namespaces = incidents.NAMESPACE_BREAKERS.make(registry)
 
     def show(self, tripped: bool | None, tripped_namespaces: int = 0) -> None:
-        """None: the API server could not be asked."""
+        """Update the gauges, or clear them if ``tripped`` is None (API server unavailable)."""
         self._tripped.clear()
         self._namespaces.clear()
         if tripped is not None:

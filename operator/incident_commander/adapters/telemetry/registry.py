@@ -1,4 +1,4 @@
-"""The operator's own metrics on a registry. What there is and what it means is declared in ``instruments``."""
+"""Recording of the metrics declared in ``instruments``."""
 
 from __future__ import annotations
 
@@ -14,33 +14,33 @@ from incident_commander.adapters.telemetry.instruments.instrument import Instrum
 from incident_commander.ports import Telemetry
 
 _Metric = TypeVar("_Metric", Counter, Gauge, Histogram)
-_COUNTED = tuple(
-    one for chapter in (incidents, consensus, models) for one in declared(chapter) if one.made is not Gauge
+_EVENT_METRICS = tuple(
+    metric for chapter in (incidents, consensus, models) for metric in declared(chapter) if metric.made is not Gauge
 )
-"""What happens; ``gauges`` shows what stands."""
-_OF_PROCESSES = tuple(one for one in declared(process) if one is not process.BUILD_INFO)
-_TOO_MANY = frozenset({incidents.INCIDENT_CAUSES.name, incidents.PHASE_TRANSITIONS.name})
-"""Metrics with so many series that only those are shown that have counted something."""
+"""Counters and histograms. Current state is exported by ``gauges``."""
+_PROCESS_METRICS = tuple(metric for metric in declared(process) if metric is not process.BUILD_INFO)
+_HIGH_CARDINALITY = frozenset({incidents.INCIDENT_CAUSES.name, incidents.PHASE_TRANSITIONS.name})
+"""Metrics with too many series to initialise to 0."""
 
 
 class Queue(Protocol):
-    """What is asked of a queue when it is scraped."""
+    """Work queue statistics, read on each scrape."""
 
     def depth(self) -> int:
-        """How many are due."""
+        """Return the number of due items."""
         ...
 
     def oldest_seconds(self) -> float:
-        """How long the one that waits longest has been due."""
+        """Return how long the oldest due item has waited."""
         ...
 
     def busiest_seconds(self) -> float:
-        """How long the longest reconcile has been running."""
+        """Return how long the longest reconcile has been running."""
         ...
 
 
-def _counts(instrument: Instrument[Counter]) -> Callable[..., None]:
-    """A method whose arguments are the labels."""
+def _counter_method(instrument: Instrument[Counter]) -> Callable[..., None]:
+    """Build a method that increments the counter, taking label values as arguments."""
 
     def count(telemetry: PrometheusTelemetry, *labels: str) -> None:
         counter = telemetry.of(instrument)
@@ -49,11 +49,11 @@ def _counts(instrument: Instrument[Counter]) -> Callable[..., None]:
     return count
 
 
-def _measures(instrument: Instrument[Histogram]) -> Callable[..., None]:
-    """A method whose last argument are the seconds, and the others the labels."""
+def _histogram_method(instrument: Instrument[Histogram]) -> Callable[..., None]:
+    """Build a method that takes label values followed by a duration to observe."""
 
-    def measure(telemetry: PrometheusTelemetry, *told: Any) -> None:
-        *labels, seconds = told
+    def measure(telemetry: PrometheusTelemetry, *arguments: Any) -> None:
+        *labels, seconds = arguments
         telemetry.of(instrument).labels(*labels).observe(seconds)
 
     return measure
@@ -65,65 +65,66 @@ class PrometheusTelemetry(Telemetry):
     ``component`` is the process' part: ``coordinator``, ``executor``, ``gateway`` or ``agent-<name>``.
     """
 
-    incident_opened = _counts(incidents.INCIDENTS_OPENED)
-    statement_made = _counts(consensus.STATEMENTS)
-    statement_refused = _counts(consensus.STATEMENTS_REFUSED)
-    vote_cast = _counts(consensus.VOTES)
-    dissented = _counts(consensus.DISSENTS)
-    agent_quarantined = _counts(consensus.AGENT_QUARANTINES)
-    approval_requested = _counts(incidents.APPROVALS_REQUESTED)
-    guard_refused = _counts(incidents.GUARD_REFUSALS)
-    step_finished = _counts(incidents.STEPS)
-    verified = _counts(incidents.VERIFICATION_RESULTS)
-    notified = _counts(incidents.NOTIFICATIONS)
-    delivered = _measures(incidents.NOTIFICATION_DELAY)
-    undelivered = _counts(incidents.NOTIFICATION_FAILURES)
-    undone = _counts(incidents.UNDO_RESULTS)
-    recovered = _measures(incidents.RECOVERY_DURATION)
-    round_decided = _measures(consensus.ROUND_DURATION)
-    approval_ended = _measures(incidents.APPROVAL_DURATION)
-    model_capped = _counts(models.MODEL_CAPS)
-    models_unusable = _counts(models.MODELS_UNUSABLE)
-    reconciled = _measures(process.RECONCILE_DURATION)
-    waited = _measures(process.QUEUE_WAIT)
+    incident_opened = _counter_method(incidents.INCIDENTS_OPENED)
+    statement_made = _counter_method(consensus.STATEMENTS)
+    statement_refused = _counter_method(consensus.STATEMENTS_REFUSED)
+    vote_cast = _counter_method(consensus.VOTES)
+    dissented = _counter_method(consensus.DISSENTS)
+    agent_quarantined = _counter_method(consensus.AGENT_QUARANTINES)
+    approval_requested = _counter_method(incidents.APPROVALS_REQUESTED)
+    guard_refused = _counter_method(incidents.GUARD_REFUSALS)
+    step_finished = _counter_method(incidents.STEPS)
+    verified = _counter_method(incidents.VERIFICATION_RESULTS)
+    notified = _counter_method(incidents.NOTIFICATIONS)
+    delivered = _histogram_method(incidents.NOTIFICATION_DELAY)
+    undelivered = _counter_method(incidents.NOTIFICATION_FAILURES)
+    undone = _counter_method(incidents.UNDO_RESULTS)
+    recovered = _histogram_method(incidents.RECOVERY_DURATION)
+    round_decided = _histogram_method(consensus.ROUND_DURATION)
+    approval_ended = _histogram_method(incidents.APPROVAL_DURATION)
+    model_capped = _counter_method(models.MODEL_CAPS)
+    models_unusable = _counter_method(models.MODELS_UNUSABLE)
+    reconciled = _histogram_method(process.RECONCILE_DURATION)
+    waited = _histogram_method(process.QUEUE_WAIT)
 
     def __init__(self, registry: CollectorRegistry) -> None:
         self.registry = registry
-        self._made = {
-            one.name: one.make(registry) for one in (*_COUNTED, *_OF_PROCESSES, *declared(changes), *declared(audit))
+        self._collectors = {
+            metric.name: metric.make(registry)
+            for metric in (*_EVENT_METRICS, *_PROCESS_METRICS, *declared(changes), *declared(audit))
         }
         process.PROMETHEUS_LATENCY.begin(self.of(process.PROMETHEUS_LATENCY))
 
     def of(self, instrument: Instrument[_Metric]) -> _Metric:
-        """The real one."""
-        found: _Metric = self._made[instrument.name]
-        return found
+        """Return the collector for an instrument."""
+        collector: _Metric = self._collectors[instrument.name]
+        return collector
 
     def built(self, version: str) -> None:
-        """What runs here."""
+        """Export the build information."""
         process.BUILD_INFO.make(self.registry).labels(version, platform.python_version()).set(1)
 
     def coordinates(self) -> None:
-        """Show a coordinator's counters from the start, so that the first event is seen as an increase."""
-        for one in _COUNTED:
-            if one.source is Source.COORDINATOR and one.name not in _TOO_MANY:
-                one.begin(self.of(one))
+        """Initialise the coordinator's counters to 0 so that increase() sees the first event."""
+        for metric in _EVENT_METRICS:
+            if metric.source is Source.COORDINATOR and metric.name not in _HIGH_CARDINALITY:
+                metric.begin(self.of(metric))
 
     def works(self, component: str, queue: Queue) -> None:
-        """That component has a queue; it is asked whenever the metrics are scraped."""
+        """Register a component's queue gauges, which are evaluated on each scrape."""
         self.of(process.QUEUE_DEPTH).labels(component).set_function(queue.depth)
         self.of(process.QUEUE_OLDEST).labels(component).set_function(queue.oldest_seconds)
         self.of(process.QUEUE_LONGEST_RUNNING).labels(component).set_function(queue.busiest_seconds)
 
     def remembers(self, role: str, *, stored: int, dropped: int, objects: int, size: int) -> None:
-        """That agent's journal of changes; ``stored`` and ``dropped`` since the last time."""
+        """Record change journal statistics. ``stored`` and ``dropped`` are increments since the last call."""
         self.of(changes.CHANGES_STORED).labels(role).inc(stored)
         self.of(changes.CHANGES_DROPPED).labels(role).inc(dropped)
         self.of(changes.CHANGES_WATCHED).labels(role).set(objects)
         self.of(changes.CHANGES_BYTES).labels(role).set(size)
 
     def records(self, sink: str, waiting_seconds: Callable[[], float]) -> None:
-        """That sink gets audit events; how long some have been waiting is asked whenever the metrics are scraped."""
+        """Register an audit sink's metrics. ``waiting_seconds`` is called on each scrape."""
         self.of(audit.AUDIT_WAITING).labels(sink).set_function(waiting_seconds)
         for result in ("Taken", "Failed", "Lost"):
             self.audited(sink, result, 0)
@@ -152,8 +153,8 @@ class PrometheusTelemetry(Telemetry):
 
     def diagnosed(self, causes: Sequence[str], gaps: int) -> None:
         """See ``ports.Telemetry``."""
-        for place, cause in enumerate(causes):
-            self.of(consensus.HYPOTHESES).labels(cause, "Other" if place else "Top").inc()
+        for rank, cause in enumerate(causes):
+            self.of(consensus.HYPOTHESES).labels(cause, "Other" if rank else "Top").inc()
         self.of(consensus.DIAGNOSIS_GAPS).inc(gaps)
 
     def model_asked(self, task: str, model: str, result: str, seconds: float | None) -> None:
@@ -177,14 +178,14 @@ class PrometheusTelemetry(Telemetry):
         self.of(models.CLAIMS_DROPPED).labels(task, model).inc(number)
 
     def requested(self, component: str, verb: str, status: int, seconds: float) -> None:
-        """One request to the API server ended; ``status`` 0 is none at all."""
+        """Record an API server request. ``status`` is 0 if there was no response."""
         self.of(process.API_REQUESTS).labels(component, verb, str(status)).inc()
         self.of(process.API_LATENCY).labels(component, verb).observe(seconds)
 
     def queried(self, answered: bool, seconds: float) -> None:
-        """One query of Prometheus ended."""
+        """Record a Prometheus query."""
         self.of(process.PROMETHEUS_LATENCY).labels("Answered" if answered else "Failed").observe(seconds)
 
     def lease(self, component: str, held: bool) -> None:
-        """Whether this process holds its component's Lease."""
+        """Record whether this process holds its component's Lease."""
         self.of(process.LEASE_HELD).labels(component).set(held)

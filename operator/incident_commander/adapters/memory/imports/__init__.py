@@ -1,4 +1,4 @@
-"""What other places remember of incidents: one file for each format, as people save it."""
+"""Import of incident history from other tools, with one module per format."""
 
 from __future__ import annotations
 
@@ -18,17 +18,17 @@ from incident_commander.adapters.memory.imports.entry import Unusable
 from incident_commander.api.pattern import Pattern
 
 MOST_BYTES = 64 * 1024 * 1024
-"""Of one file: some 50,000 incidents."""
+"""Maximum file size, about 50,000 incidents."""
 
 
 _BEGIN = re.compile(r"^(?=[{\[])", re.MULTILINE)
-"""Of a document. What is within one that is broken is indented, or begins otherwise."""
+"""The start of a JSON document. Nested values are indented and do not match."""
 _NEXT = re.compile(r"[\s,]*(?=[{\[])")
-"""Between documents: curl ends a page without a new line."""
-_BROKEN = 200
-"""Documents: each error takes a look through all that is before it."""
+"""The gap between documents. curl writes no newline after a page."""
+_MAX_JSON_ERRORS = 200
+"""Bounded because each parse error rescans the preceding text."""
 _UID = re.compile(r"[-._a-zA-Z0-9]{1,253}")
-"""As a ConfigMap takes a key."""
+"""A valid ConfigMap key."""
 _JSON_START = re.compile(r'\s*(?:\{(?![{%])|(?:\[\s*)+(?:[{"\]]|\d+\s*,|\Z))')
 """Not a Markdown link, a ``[[_TOC_]]`` or a template tag."""
 _LAST_PAGE = "last page"
@@ -47,42 +47,42 @@ _SIGNATURES = {
 
 @dataclass(frozen=True, slots=True)
 class Read:
-    """``refused``: what is left out, each with the reason."""
+    """An import result. ``refused`` lists the skipped entries with reasons."""
 
     patterns: Sequence[Pattern]
     refused: Sequence[str]
 
 
 def read(name: str, content: bytes, known_by: str = "") -> Read:
-    """What a file remembers. An entry that is no good costs no other. ``known_by``: where a file is, to replace it."""
-    text = _text(content).replace("\r\n", "\n").replace("\r", "\n")
+    """Parse a file, skipping invalid entries. ``known_by`` identifies the file so that a reimport replaces it."""
+    text = _decode(content).replace("\r\n", "\n").replace("\r", "\n")
     patterns: list[Pattern] = []
     refused: list[str] = []
-    for place, make in _parse(name, text, known_by):
+    for location, make in _parse(name, text, known_by):
         try:
-            patterns.append(_checked(make()))
+            patterns.append(_validate_uid(make()))
         except Unusable as error:
-            message = f"{place}: {error}" if place == name else f"{name}: {place}: {error}"
+            message = f"{location}: {error}" if location == name else f"{name}: {location}: {error}"
             # Missing pages come first, because a long list is truncated.
-            refused.insert(0 if place == _LAST_PAGE else len(refused), message)
+            refused.insert(0 if location == _LAST_PAGE else len(refused), message)
         except ValidationError as error:
             first = error.errors(include_url=False, include_context=False, include_input=False)[0]
             path = ".".join(str(part) for part in first["loc"])
-            refused.append(f"{name}: {place}: {path}: {first['msg']}")
+            refused.append(f"{name}: {location}: {path}: {first['msg']}")
     return Read(patterns, refused)
 
 
-def _text(content: bytes) -> str:
-    """What has no letter beyond ASCII that fits UTF-8, and some that do not, is of Windows or Latin-1."""
+def _decode(content: bytes) -> str:
+    """Decode the content, falling back to Windows-1252 if none of its non-ASCII bytes are valid UTF-8."""
     if "\ufffd" in (text := text_of(content)) and content.decode(errors="ignore").isascii():
         return content.decode("cp1252", "replace")
     return text
 
 
-def _checked(pattern: Pattern) -> Pattern:
-    """Raises ``Unusable``."""
+def _validate_uid(pattern: Pattern) -> Pattern:
+    """Return the pattern, or raise ``Unusable`` if its UID is invalid."""
     if not _UID.fullmatch(pattern.uid):
-        raise Unusable(f"{pattern.uid!r} is no UID: letters, digits, '-', '_' and '.' only")
+        raise Unusable(f"{pattern.uid!r} is not a valid UID: letters, digits, '-', '_' and '.' only")
     return pattern
 
 
@@ -95,10 +95,10 @@ def _parse(name: str, text: str, known_by: str) -> Iterator[_Entry]:
     markdown = suffix in ("md", "markdown")
     other = "" if markdown else _detect_unsupported(text)
     if suffix in ("json", "jsonl", "ndjson") or (not markdown and not other and _JSON_START.match(text)):
-        yield from _json(text)
+        yield from _parse_json(text)
     elif other or suffix in _UNSUPPORTED:
         advice = "import Markdown (.md), or JSON from the PagerDuty or incident.io API"
-        yield name, _refusing(f"{other or suffix.upper()} is not supported: {advice}")
+        yield name, _reject_with(f"{other or suffix.upper()} is not supported: {advice}")
     else:
         yield name, lambda: post_mortem.pattern(name, text, known_by=known_by)
 
@@ -132,8 +132,8 @@ def _has_more_pages(last_page: Any, entries: int) -> bool:
     return last_page.get("more") is True or (isinstance(total, int) and entries < total)
 
 
-def _json(text: str) -> Iterator[_Entry]:
-    """Of one document, of one for each line, or of several pages that were saved one after the other."""
+def _parse_json(text: str) -> Iterator[_Entry]:
+    """Yield entries from a JSON document, JSON Lines or concatenated API pages."""
     decoder, at, number, line, broken, whole = json.JSONDecoder(), 0, 0, 1, 0, False
     document: Any = None
     while match := (_NEXT.match(text, at) if whole else None) or _BEGIN.search(text, at):
@@ -144,25 +144,25 @@ def _json(text: str) -> Iterator[_Entry]:
             if too_deep(document):
                 raise ValueError("nested too deeply")
         except (ValueError, RecursionError) as error:
-            yield f"line {line}", _refusing(f"it is no JSON: {error}")
+            yield f"line {line}", _reject_with(f"invalid JSON: {error}")
             broken += 1
-            if broken == _BROKEN:
-                yield f"line {line}", _refusing("the rest is not read: too much before it is no JSON")
+            if broken == _MAX_JSON_ERRORS:
+                yield f"line {line}", _reject_with("too many JSON errors; the rest of the file was skipped")
                 return
             end, whole = text.find("\n", at) + 1 or len(text), False
         else:
             whole = True
             for entry in _entries(document):
                 number += 1
-                yield f"entry {number}", _maker(entry)
+                yield f"entry {number}", _select_parser(entry)
         line += text.count("\n", at, end)
         at = end
     if _has_more_pages(document, number):
-        yield _LAST_PAGE, _refusing("this file is incomplete: the API has more pages; import those too")
+        yield _LAST_PAGE, _reject_with("this file is incomplete: the API has more pages; import those too")
 
 
 def _entries(document: Any) -> Sequence[Any]:
-    """Both products answer with ``{"incidents": [...]}``, or ``{"incident": {...}}`` for a single one."""
+    """Unwrap the entries from an envelope such as ``{"incidents": [...]}`` or ``{"incident": {...}}``."""
     if isinstance(document, dict):
         for name in ("incidents", "items", "similar"):
             if isinstance(document.get(name), list):
@@ -171,15 +171,15 @@ def _entries(document: Any) -> Sequence[Any]:
     return document if isinstance(document, list) else [document]
 
 
-def _maker(entry: Any) -> Callable[[], Pattern]:
+def _select_parser(entry: Any) -> Callable[[], Pattern]:
     if isinstance(entry, Mapping):
         for format_ in (exported, pagerduty, incident_io):
             if entry.keys() >= format_.KNOWN_BY:
                 return lambda: format_.pattern(entry)
-    return _refusing("neither an export of this program, nor an incident of PagerDuty or incident.io")
+    return _reject_with("unknown format; expected an export from Incident Commander, PagerDuty or incident.io")
 
 
-def _refusing(why: str) -> Callable[[], Pattern]:
+def _reject_with(why: str) -> Callable[[], Pattern]:
     def refuse() -> Pattern:
         raise Unusable(why)
 

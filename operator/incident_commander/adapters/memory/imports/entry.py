@@ -1,4 +1,4 @@
-"""What all formats share: times, texts within their bounds, and names of alerts."""
+"""Parsing of dates, bounded text and alert names for all import formats."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ from incident_commander.evidence.redaction.redactor import Redactor
 _SHORT, _LONG = 256, 1024
 _REDACTOR = Redactor()
 _ALERT = re.compile(r"\b(?:[A-Z][a-z0-9]+|[A-Z]{2,}(?=[A-Z][a-z])){2,}[A-Z]*\b")
-"""As Prometheus' rules name them: ``KubePodCrashLooping``."""
+"""A Prometheus-style alert name such as ``KubePodCrashLooping``."""
 _TIME = re.compile(r"\b(\d{4})[-/.](\d\d)[-/.](\d\d)(?:[T ]+(\d\d:\d\d(?::\d\d)?)(?:\.\d+)? ?(Z|UTC|[+-]\d\d:?\d\d)?)?")
 _DOTTED = re.compile(r"(?<![\d.])(\d{1,2})\. ?(\d{1,2})\. ?(\d{4})\b")
-"""Day, month, year: with dots nobody writes the month first."""
+"""Day, month, year. Dotted dates always start with the day."""
 _SLASHED = re.compile(r"(?<![\w/.-])(\d{1,2})([/-])(\d{1,2})\2(\d{4})(?![\d/])")
 """Either the day or the month comes first."""
 _MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
@@ -29,41 +29,41 @@ _NAMED = re.compile(
 
 
 class Unusable(Exception):
-    """An entry that cannot be remembered. The message says why, and what to do."""
+    """An entry that cannot be imported. The message gives the reason and the fix."""
 
 
 def short(value: Any) -> str:
-    """Text on one line, without secrets, as long as a name or a sentence may be."""
-    return _text(value, _SHORT)
+    """Return the value as one redacted line of up to 256 characters."""
+    return _sanitise(value, _SHORT)
 
 
 def long(value: Any) -> str:
-    """The same, as long as a paragraph may be."""
-    return _text(value, _LONG)
+    """Return the value as one redacted line of up to 1,024 characters."""
+    return _sanitise(value, _LONG)
 
 
-def _text(value: Any, most: int) -> str:
+def _sanitise(value: Any, max_length: int) -> str:
     if not isinstance(value, str | int | float) or isinstance(value, bool):
         return ""
-    # Cut first, so that a megabyte is not searched for secrets; then again, for what hides one may be longer.
-    return _REDACTOR.text(" ".join(str(value)[: 4 * most].split()))[:most]
+    # Truncate first to bound the cost of redaction, and again because placeholders can lengthen the text.
+    return _REDACTOR.text(" ".join(str(value)[: 4 * max_length].split()))[:max_length]
 
 
 def alerts_in(*texts: str) -> list[str]:
-    """Names of alerts that stand in a title."""
+    """Return the alert names mentioned in the texts."""
     return list(dict.fromkeys(name for text in texts for name in _ALERT.findall(text)))[:MOST_NAMES]
 
 
 def link(value: Any) -> list[str]:
-    """An address that a person may open; anything else is none."""
-    found = value if isinstance(value, str) else ""
-    good = re.fullmatch(r"https?://[^\s<>\"]+", found) is not None and len(found) <= _SHORT
-    return [found] if good else []
+    """Return the value in a list if it is an HTTP(S) URL, otherwise an empty list."""
+    url = value if isinstance(value, str) else ""
+    valid = re.fullmatch(r"https?://[^\s<>\"]+", url) is not None and len(url) <= _SHORT
+    return [url] if valid else []
 
 
 def time_in(texts: Iterable[Any]) -> datetime | None:
-    """The first date in the first text that has one; of no zone, it is UTC."""
-    return next((found for text in texts for found in find_times(str(text or ""))), None)
+    """Return the first date in the texts. The time zone defaults to UTC."""
+    return next((time for text in texts for time in find_times(str(text or ""))), None)
 
 
 def find_times(text: str) -> list[datetime]:

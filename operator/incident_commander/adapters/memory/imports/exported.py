@@ -1,4 +1,4 @@
-"""What ``incident-commander memory export`` wrote, here or for another cluster."""
+"""Import of ``incident-commander memory export`` output."""
 
 from __future__ import annotations
 
@@ -11,6 +11,6 @@ KNOWN_BY = frozenset({"uid", "began"})
 
 
 def pattern(entry: Mapping[str, Any]) -> Pattern:
-    """Raises ``ValidationError``."""
-    found = Pattern.model_validate(entry)
-    return found if found.source else found.model_copy(update={"source": OTHER_CLUSTERS})
+    """Parse an exported Pattern. Raises ``ValidationError``."""
+    parsed = Pattern.model_validate(entry)
+    return parsed if parsed.source else parsed.model_copy(update={"source": OTHER_CLUSTERS})

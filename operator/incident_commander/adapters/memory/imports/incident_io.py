@@ -1,4 +1,4 @@
-"""Incidents of incident.io, as its API answers ``GET /v2/incidents``.
+"""Import of incident.io incidents from ``GET /v2/incidents``.
 
 https://api-docs.incident.io/tag/Incidents-V2
 """
@@ -12,13 +12,13 @@ from incident_commander.adapters.memory.imports.entry import Unusable, alerts_in
 from incident_commander.api.pattern import Pattern
 
 KNOWN_BY = frozenset({"id", "name", "reference"})
-_OVER = frozenset({"closed", "learning"})
+_CLOSED = frozenset({"closed", "learning"})
 _DISCARDED = frozenset({"merged", "declined", "canceled"})
 _PRACTICE = frozenset({"test", "tutorial"})
 
 
 def pattern(entry: Mapping[str, Any]) -> Pattern:
-    """Raises ``Unusable``."""
+    """Convert a closed, public incident to a Pattern. Raises ``Unusable`` for any other."""
     status = entry.get("incident_status")
     category = short(status.get("category")) if isinstance(status, Mapping) else "closed"
     name = short(entry["reference"])
@@ -27,10 +27,10 @@ def pattern(entry: Mapping[str, Any]) -> Pattern:
     if category in _DISCARDED:
         raise Unusable(f"{name} was {category} in incident.io and was skipped")
     if short(entry.get("mode")) in _PRACTICE:
-        raise Unusable(f"{name} was a {entry['mode']}, and no incident")
-    if category not in _OVER:
-        raise Unusable(f"{name} is not over ({short(category)}): import it when it is")
-    began = time_in([*_reported(entry), entry.get("created_at")])
+        raise Unusable(f"{name} was a {entry['mode']} incident and was skipped")
+    if category not in _CLOSED:
+        raise Unusable(f"{name} is still open ({short(category)}); import it after it is closed")
+    began = time_in([*_get_start_times(entry), entry.get("created_at")])
     if began is None:
         raise Unusable("it has no created_at")
     title = short(entry["name"])
@@ -48,11 +48,11 @@ def pattern(entry: Mapping[str, Any]) -> Pattern:
     )
 
 
-def _reported(entry: Mapping[str, Any]) -> list[Any]:
-    """Teams name their timestamps; these two are there from the start."""
-    found: dict[str, Any] = {}
-    for one in entry.get("incident_timestamp_values") or []:
-        kind, value = (one.get(key) if isinstance(one, Mapping) else None for key in ("incident_timestamp", "value"))
+def _get_start_times(entry: Mapping[str, Any]) -> list[Any]:
+    """Return the two default start timestamps. Other timestamp names vary by team."""
+    timestamps: dict[str, Any] = {}
+    for item in entry.get("incident_timestamp_values") or []:
+        kind, value = (item.get(key) if isinstance(item, Mapping) else None for key in ("incident_timestamp", "value"))
         if isinstance(kind, Mapping) and isinstance(value, Mapping):
-            found[str(kind.get("name"))] = value.get("value")
-    return [found.get("Impact started at"), found.get("Reported at")]
+            timestamps[str(kind.get("name"))] = value.get("value")
+    return [timestamps.get("Impact started at"), timestamps.get("Reported at")]

@@ -1,4 +1,4 @@
-"""Incidents of PagerDuty, as its API answers ``GET /incidents``.
+"""Import of PagerDuty incidents from ``GET /incidents``.
 
 https://developer.pagerduty.com/api-reference/9d0b4b12e36f9-list-incidents
 """
@@ -15,24 +15,27 @@ KNOWN_BY = frozenset({"id", "incident_number"})
 
 
 def pattern(entry: Mapping[str, Any]) -> Pattern:
-    """Raises ``Unusable``. ``notes``, as ``GET /incidents/ID/notes`` answers them, may be put into the incident."""
+    """Convert a resolved incident to a Pattern. Raises ``Unusable``.
+
+    The entry may include ``notes`` from ``GET /incidents/ID/notes``.
+    """
     title = short(entry.get("title") or entry.get("summary"))
     began = time_in([entry.get("created_at")])
     if began is None:
         raise Unusable("it has no created_at")
     if entry.get("status", "resolved") != "resolved":
-        raise Unusable(f"{short(entry.get('id'))} is not resolved yet: import it when it is over")
-    notes = [short(_in(note, "content")) for note in entry.get("notes") or [] if isinstance(note, Mapping)]
+        raise Unusable(f"{short(entry.get('id'))} is not resolved yet: import it after it is resolved")
+    notes = [short(_get_field(note, "content")) for note in entry.get("notes") or [] if isinstance(note, Mapping)]
     return Pattern(
         uid=f"pagerduty-{short(entry['id'])}",
         namespace="",
         name=f"#{short(entry['incident_number'])}",
         began=began,
         alerts=alerts_in(title),
-        target=short(_in(entry.get("service"), "summary")),
+        target=short(_get_field(entry.get("service"), "summary")),
         says=title,
-        story=long(" ".join([str(_in(entry.get("body"), "details") or ""), *notes])),
-        # The last thing that was written is how it ended.
+        story=long(" ".join([str(_get_field(entry.get("body"), "details") or ""), *notes])),
+        # Treat the last note as the resolution.
         tried=[Trial(action="", change=note, helped=None) for note in notes[-1:] if note],
         outcome="Resolved",
         links=link(entry.get("html_url")),
@@ -40,5 +43,5 @@ def pattern(entry: Mapping[str, Any]) -> Pattern:
     )
 
 
-def _in(value: Any, name: str) -> Any:
+def _get_field(value: Any, name: str) -> Any:
     return value.get(name) if isinstance(value, Mapping) else None

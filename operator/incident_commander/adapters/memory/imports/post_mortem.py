@@ -1,4 +1,4 @@
-"""A post-mortem in Markdown: by its front matter, and by the headings that such documents mostly have."""
+"""Import of Markdown post-mortems, using front matter and common headings."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.pattern import MOST_LINKS, MOST_NAMES, Pattern, Trial
 
 WRITTEN, WRITTEN_BEFORE = "written-", "post-mortem-"
-"""How UIDs begin, and did when they were made of title and day."""
+"""The current UID prefix, and the legacy prefix of UIDs derived from title and date."""
 _FRONT = re.compile(r"\A\s*---[ \t]*\n(.*?)\n(?:---|\.\.\.)[ \t]*(?:\n|\Z)", re.DOTALL)
 _HEADING = re.compile(r"^(?:#{1,6}[ \t]+(?P<marked>.+?)[ \t]*#*|(?P<lined>\S.*)\n(?:=+|-{3,}))[ \t]*$", re.MULTILINE)
 _LABEL = re.compile(
@@ -50,10 +50,10 @@ _HELPED = re.compile(
 )
 _CAUSE = re.compile(r"cause|trigger|contributing|why (did )?(it|this) happen", re.IGNORECASE)
 _SUMMARY = re.compile(r"summary|overview|what happened|description|impact|abstract", re.IGNORECASE)
-_CALLED = re.compile(
+_GENERIC_TITLE = re.compile(
     r"(the |an? )?(incident )?(post-? ?mortem|report|review|retrospective|rca|root cause analysis)\W*", re.IGNORECASE
 )
-"""A title that says only what it is: https://sre.google/sre-book/example-postmortem/ begins so in many a copy."""
+"""A generic title such as "Postmortem", often left over from a template."""
 _FOLLOW_UP = re.compile(
     r"action items?|follow.?ups?|next steps|to.?dos?\b|lessons|prevent(ion|ive|ative)|corrective actions?|"
     r"(future|planned|proposed|long.term) (work|fix|remediation|mitigation)|\breferences|related incidents",
@@ -70,43 +70,51 @@ _OTHER_DATE = re.compile(
     r"\b(?:due(?! to)|deadline|eta|last (?:updated|edited|modified)|(?:updated|reviewed|published)(?=\W*:| on))\b.*",
     re.IGNORECASE,
 )
-_WHEN = ("incident date", "date of incident", "date", "started", "began", "start", "created", "time")
+_DATE_LABELS = ("incident date", "date of incident", "date", "started", "began", "start", "created", "time")
 _MAX_DATE_SPREAD = timedelta(days=7)
 """Unlabelled dates that are further apart do not describe one incident."""
 _DATE_ADVICE = "begin it with a line such as `Date: 2026-11-30`"
 
 
 def pattern(name: str, text: str, beside: str = "", known_by: str = "") -> Pattern:
-    """Raises ``Unusable``. ``name`` of the file: it may begin with the date; so may what is known ``beside`` it.
+    """Convert a post-mortem to a Pattern. Raises ``Unusable``.
 
-    ``known_by``: it takes the place of what had the same, whatever it says now. Without it that is its own address.
+    The file ``name`` and ``beside`` are fallback sources for the date. ``known_by`` determines the UID, so a reimport
+    replaces the entry; it defaults to the document's URL.
     """
-    front, body = _front(text)
+    front, body = _split_front_matter(text)
     title, sections, narrative = _sections(body)
     labels = {m["name"].strip().lower(): m["value"] for m in reversed([*_LABEL.finditer(narrative[:20_000])])}
-    said: Mapping[str, Any] = {**labels, **{str(key).lower().replace("_", " "): value for key, value in front.items()}}
-    if _CALLED.fullmatch(title):
+    metadata: Mapping[str, Any] = {
+        **labels,
+        **{str(key).lower().replace("_", " "): value for key, value in front.items()},
+    }
+    if _GENERIC_TITLE.fullmatch(title):
         title = re.split(r"(?<=[.!?])\s", sections["summary"], maxsplit=1)[0].rstrip(".") or title
-    title = short(said.get("title") or title or PurePath(name).stem)
+    title = short(metadata.get("title") or title or PurePath(name).stem)
     file = PurePath(name).name
-    began = _find_start({"date": sections["date"], **said}, f"{file} {title}", narrative, beside)
+    began = _find_start({"date": sections["date"], **metadata}, f"{file} {title}", narrative, beside)
     if not body.strip():
-        raise Unusable("nothing is written in it")
+        raise Unusable("the document is empty")
     story = " ".join(
-        [sections["summary"] or str(said.get("summary") or ""), sections["cause"], str(said.get("root cause") or "")]
+        [
+            sections["summary"] or str(metadata.get("summary") or ""),
+            sections["cause"],
+            str(metadata.get("root cause") or ""),
+        ]
     )
     tried = [(text, helped) for text, helped in ((sections["failed"], False), (sections["helped"], True)) if text]
-    cause = short(said.get("cause"))
-    own = [found for url in (said.get("link"), said.get("url")) for found in link(url)]
-    links = [*own, *(found for url in _LINK.findall(body) for found in link(url))]
-    known_by = known_by or next(iter(own), f"{title} {began:%F}")
+    cause = short(metadata.get("cause"))
+    document_links = [valid_url for url in (metadata.get("link"), metadata.get("url")) for valid_url in link(url)]
+    links = [*document_links, *(valid_url for url in _LINK.findall(body) for valid_url in link(url))]
+    known_by = known_by or next(iter(document_links), f"{title} {began:%F}")
     return Pattern(
         uid=f"{WRITTEN}{hashlib.sha256(known_by.encode()).hexdigest()[:16]}",
-        namespace=short(said.get("namespace")),
+        namespace=short(metadata.get("namespace")),
         name=short(PurePath(name).stem),
         began=began,
-        alerts=_names(said.get("alerts") or said.get("alert")) or alerts_in(title),
-        target=short(said.get("target") or said.get("service")),
+        alerts=_names(metadata.get("alerts") or metadata.get("alert")) or alerts_in(title),
+        target=short(metadata.get("target") or metadata.get("service")),
         cause=cause if cause in {*Cause} else "",
         says=title,
         story=long(story if story.strip() else body),
@@ -117,16 +125,16 @@ def pattern(name: str, text: str, beside: str = "", known_by: str = "") -> Patte
     )
 
 
-def _front(text: str) -> tuple[Mapping[str, Any], str]:
-    """What YAML says at the top, and the rest. Raises ``Unusable``."""
-    found = _FRONT.match(text)
-    if found is None:
+def _split_front_matter(text: str) -> tuple[Mapping[str, Any], str]:
+    """Split a document into YAML front matter and body. Raises ``Unusable``."""
+    match = _FRONT.match(text)
+    if match is None:
         return {}, text
     try:
-        said = yaml.load(found[1][:20_000], Loader=ObjectLoader)  # noqa: S506 a SafeLoader
+        front = yaml.load(match[1][:20_000], Loader=ObjectLoader)  # noqa: S506 a SafeLoader
     except (yaml.YAMLError, RecursionError, ValueError) as error:
-        raise Unusable(f"its front matter is no YAML: {' '.join(str(error).split())}") from error
-    return (said, text[found.end() :]) if isinstance(said, dict) else ({}, text)
+        raise Unusable(f"its front matter is not valid YAML: {' '.join(str(error).split())}") from error
+    return (front, text[match.end() :]) if isinstance(front, dict) else ({}, text)
 
 
 def _find_start(labels: Mapping[str, Any], names: str, narrative: str, fallback: str) -> datetime:
@@ -135,7 +143,7 @@ def _find_start(labels: Mapping[str, Any], names: str, narrative: str, fallback:
     Raises ``Unusable`` instead of guessing.
     """
     problem = ""
-    for key in _WHEN:
+    for key in _DATE_LABELS:
         value = str(labels.get(key) or "")
         if ambiguous := find_ambiguous_date(value):
             problem = f"the date {ambiguous} is ambiguous (day or month first?)"
@@ -172,7 +180,7 @@ def _sections(body: str) -> tuple[str, Mapping[str, str], str]:
     title, narrative = "", [bare[: headings[0].start()] if headings else bare]
     parents: list[tuple[int, str]] = []
     for heading, after in zip(headings, [*headings[1:], None], strict=False):
-        name, level = _plain(heading["marked"] or heading["lined"]), _level(heading)
+        name, level = _strip_markdown(heading["marked"] or heading["lined"]), _level(heading)
         text = bare[heading.end() : after.start() if after else len(bare)]
         parents = [parent for parent in parents if parent[0] < level]
         inherited = parents[-1][1] if parents else ""
@@ -181,13 +189,13 @@ def _sections(body: str) -> tuple[str, Mapping[str, str], str]:
         elif inherited in ("failed", "follow-up") or (inherited and not _is_section_name(name)):
             meaning = inherited  # "DNS resolution" below "Root cause" is still the cause
         else:
-            meaning = _meaning(name)
+            meaning = _classify_heading(name)
         parents.append((level, meaning))
-        texts[meaning].append(_plain(text))
+        texts[meaning].append(_strip_markdown(text))
         if meaning != "follow-up":
             narrative.append(heading[0] + text)
     for label in _BOLD.finditer("".join(narrative)):
-        texts[_meaning(label["name"])].append(_plain(label["value"]))
+        texts[_classify_heading(label["name"])].append(_strip_markdown(label["value"]))
     sections = defaultdict(str, {meaning: " ".join(filter(None, parts)) for meaning, parts in texts.items()})
     return title, sections, "".join(narrative)
 
@@ -200,13 +208,13 @@ def _level(heading: re.Match[str]) -> int:
 
 def _is_section_name(heading: str) -> bool:
     """Return True for "Root cause" or "Immediate fix", and False for a topic such as "DNS resolution failed"."""
-    if _CALLED.fullmatch(heading):
+    if _GENERIC_TITLE.fullmatch(heading):
         return False
     rest = _SECTION_WORDS.sub("", heading[:200])
-    return bool(_meaning(heading)) and not any(letter.isalpha() for letter in rest)
+    return bool(_classify_heading(heading)) and not any(letter.isalpha() for letter in rest)
 
 
-def _meaning(heading: str) -> str:
+def _classify_heading(heading: str) -> str:
     if heading.lower().strip(": ") in ("date", "incident date"):
         return "date"
     known = (
@@ -220,10 +228,10 @@ def _meaning(heading: str) -> str:
     return next((meaning for meaning, words in known if words.search(heading)), "follow-up" if follow_ups else "")
 
 
-def _plain(text: str) -> str:
-    """Without marks of Markdown. What stands in backquotes stays as it is."""
+def _strip_markdown(text: str) -> str:
+    """Strip Markdown formatting, preserving the content of code spans."""
     text = re.sub(r"!?\[([^\]]*)\]\([^)]*\)", r"\1", text[:20_000])
-    return " ".join(_MARKS.sub(lambda found: found["code"] or "", text).split())
+    return " ".join(_MARKS.sub(lambda match: match["code"] or "", text).split())
 
 
 _MARKS = re.compile(
@@ -231,10 +239,10 @@ _MARKS = re.compile(
     r"^[ \t]*[->|]+[ \t]*(?:\[[ x]\])?",
     re.MULTILINE,
 )
-"""An underscore within a word is none: https://spec.commonmark.org/0.31.2/#emphasis-and-strong-emphasis"""
+"""Underscores inside words are literal: https://spec.commonmark.org/0.31.2/#emphasis-and-strong-emphasis"""
 
 
 def _names(value: Any) -> list[str]:
-    """Of a list, or of text with commas."""
-    all_: Iterator[Any] = iter(value if isinstance(value, list) else str(value or "").split(","))
-    return [found for one in all_ if (found := short(one))][:MOST_NAMES]
+    """Return the names in a list or comma-separated string."""
+    items: Iterator[Any] = iter(value if isinstance(value, list) else str(value or "").split(","))
+    return [name for item in items if (name := short(item))][:MOST_NAMES]

@@ -1,7 +1,4 @@
-"""All of them, in the order of docs/reference/metrics.md. Each is declared in the file of its chapter.
-
-What happens to Incidents, the executor's attempts among it, is in ``incidents``; votes and agents are in ``consensus``.
-"""
+"""All metrics, grouped and ordered as in docs/reference/metrics.md."""
 
 from __future__ import annotations
 
@@ -21,17 +18,17 @@ from incident_commander.adapters.telemetry.instruments.instrument import Instrum
 
 
 def declared(module: ModuleType) -> tuple[Instrument[Any], ...]:
-    """The instruments of a chapter."""
-    return tuple(found for found in vars(module).values() if isinstance(found, Instrument))
+    """Return the instruments declared in a module."""
+    return tuple(value for value in vars(module).values() if isinstance(value, Instrument))
 
 
 CHAPTERS: dict[str, tuple[Instrument[Any], ...]] = {
-    "Incidents and what is done about them": declared(incidents),
+    "Incidents and remediation": declared(incidents),
     "Agents and consensus": declared(consensus),
-    "The journal of changes": declared(changes),
+    "Change journal": declared(changes),
     "Language models": declared(models),
     "Audit events": declared(audit),
     "The gateway": declared(gateway),
     "Every process": declared(process),
 }
-CATALOGUE: tuple[Instrument[Any], ...] = tuple(found for chapter in CHAPTERS.values() for found in chapter)
+CATALOGUE: tuple[Instrument[Any], ...] = tuple(instrument for chapter in CHAPTERS.values() for instrument in chapter)

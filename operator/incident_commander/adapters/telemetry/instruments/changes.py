@@ -1,4 +1,4 @@
-"""The journal of changes, which two of the agents keep."""
+"""Change journal metrics."""
 
 from __future__ import annotations
 
@@ -9,18 +9,16 @@ _WRITERS = ("detection", "verification")
 CHANGES_STORED = counter(
     "changes_stored_total",
     Source.AGENTS,
-    "Versions of objects that the journal stored, those before a change included.",
+    "Object versions stored in the change journal, including pre-change versions.",
     role=_WRITERS,
 )
 CHANGES_DROPPED = counter(
     "changes_dropped_total",
     Source.AGENTS,
-    "Changes that were seen and not stored: of an object that changes more than 20 times an hour, or of too many.",
+    "Changes dropped because an object changed more than 20 times an hour or too many objects changed.",
     role=_WRITERS,
 )
-CHANGES_WATCHED = gauge(
-    "changes_watched_objects", Source.AGENTS, "Objects whose changes are remembered.", role=_WRITERS
-)
+CHANGES_WATCHED = gauge("changes_watched_objects", Source.AGENTS, "Objects whose changes are recorded.", role=_WRITERS)
 CHANGES_BYTES = gauge(
-    "changes_stored_bytes", Source.AGENTS, "What the journal takes in the operator's namespace.", role=_WRITERS
+    "changes_stored_bytes", Source.AGENTS, "Size of the change journal in the operator's namespace.", role=_WRITERS
 )

@@ -1,4 +1,4 @@
-"""What is said, what counts, and how the agents are."""
+"""Metrics for statements, votes and agent health."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ _AGENT = "name of the Agent"
 HYPOTHESES = counter(
     "hypotheses_total",
     Source.COORDINATOR,
-    "Hypotheses that were put on record, by cause. Top is the likeliest of its diagnosis.",
+    "Recorded hypotheses by cause. Top is the highest ranked in its diagnosis.",
     cause=CAUSES,
     rank=("Top", "Other"),
 )
 DIAGNOSIS_GAPS = counter(
     "diagnosis_gaps_total",
     Source.COORDINATOR,
-    "Things that a recorded diagnosis could not read: metrics, logs or objects.",
+    "Evidence that a recorded diagnosis could not read: metrics, logs or objects.",
 )
 STATEMENTS = counter(
     "statements_total",
@@ -38,7 +38,7 @@ STATEMENTS = counter(
 STATEMENTS_REFUSED = counter(
     "statements_refused_total",
     Source.COORDINATOR,
-    "Statements and votes that did not count and raised suspicion; Silent is a member without a vote.",
+    "Rejected statements and votes that raised an agent's suspicion score. Silent: the member did not vote.",
     role=(*ROLES, "unknown"),
     reason=(*(o.value for o in Offence), "Silent"),
 )
@@ -60,13 +60,13 @@ DISSENTS = counter(
 ROUND_DURATION = histogram(
     "round_duration_seconds",
     Source.COORDINATOR,
-    "From opening a round of voting to its decision.",
+    "Time from opening a round of voting to its decision.",
     decision=tuple(d.value for d in RoundDecision if d is not RoundDecision.OPEN),
 )
 AGENT_QUARANTINES = counter(
     "agent_quarantines_total",
     Source.COORDINATOR,
-    "Agents that lost their vote for provable misbehaviour.",
+    "Agents quarantined for provable misbehaviour.",
     role=ROLES,
     offence=tuple(o.value for o in Offence),
 )
@@ -88,21 +88,21 @@ AGENT_SUSPICION = gauge(
 AGENT_QUARANTINED = gauge(
     "agent_quarantined",
     Source.COORDINATOR,
-    "1 while the agent's votes count for nothing.",
+    "1 while the agent is quarantined and its votes are ignored.",
     agent=_AGENT,
     role=ROLES,
 )
 AGENT_KEY_EXPIRY = gauge(
     "agent_key_expiry_timestamp_seconds",
     Source.COORDINATOR,
-    "When the last of the agent's keys that count now ends (Unix time); 0 when none counts.",
+    "Latest expiry of the agent's valid keys (Unix time); 0 if it has none.",
     agent=_AGENT,
     role=ROLES,
 )
 CONSENSUS_MEMBERS = gauge(
     "consensus_members",
     Source.COORDINATOR,
-    "Voters. Counting: agents with a key that counts now, n of the next round. Able: those that are not quarantined "
-    "and whose Lease has not run out. Needed: equal votes that a decision takes; 0 when there are too few for any.",
+    "Voting agents. Counting: have a valid key (n of the next round). Able: also have a current Lease and are not "
+    "quarantined. Needed: quorum size; 0 if there are too few members.",
     state=("Counting", "Able", "Needed"),
 )

@@ -1,4 +1,4 @@
-"""What the gateway tells of the alerts that it receives."""
+"""Alert gateway metrics."""
 
 from __future__ import annotations
 
@@ -7,16 +7,14 @@ from incident_commander.adapters.telemetry.instruments.instrument import Source,
 GATEWAY_REQUESTS = counter(
     "gateway_requests_total",
     Source.GATEWAY,
-    "POSTs of alerts answered, by status code.",
+    "Alert webhook requests by status code.",
     code=("200", "400", "401", "403", "408", "411", "413", "500", "503"),
 )
-GATEWAY_SECONDS = histogram(
-    "gateway_request_duration_seconds", Source.GATEWAY, "From the headers of a POST to its answer."
-)
+GATEWAY_SECONDS = histogram("gateway_request_duration_seconds", Source.GATEWAY, "Latency of alert webhook requests.")
 GATEWAY_ALERTS = counter(
     "gateway_alerts_total",
     Source.GATEWAY,
-    "Alerts acknowledged, by what became of them.",
+    "Acknowledged alerts by outcome.",
     fate=("Created", "Joined", "Updated", "Resolved", "Counted", "Unchanged", "AlreadyOver"),
 )
 GATEWAY_LEFT = counter(
@@ -27,13 +25,13 @@ GATEWAY_LEFT = counter(
     reason=("Signal", "OtherCluster", "Unreadable"),
 )
 GATEWAY_TRUNCATED = counter(
-    "gateway_truncated_alerts_total", Source.GATEWAY, "Alerts that Alertmanager said it left out."
+    "gateway_truncated_alerts_total", Source.GATEWAY, "Alerts that Alertmanager reported as truncated."
 )
 GATEWAY_SKEWED = counter(
     "gateway_skewed_alerts_total",
     Source.GATEWAY,
-    "Alerts with a time that was not taken as it is (unreadable, without zone, more than five minutes ahead, an end "
-    "before the start), by field.",
+    "Alert timestamps that were corrected (unparsable, no time zone, over five minutes ahead, or end before start), "
+    "by field.",
     field=("startsAt", "endsAt"),
 )
 GATEWAY_COMMITS = counter(
@@ -43,7 +41,7 @@ GATEWAY_COMMITS = counter(
     result=("stored", "failed"),
 )
 GATEWAY_COMMIT_SECONDS = histogram(
-    "gateway_commit_duration_seconds", Source.GATEWAY, "From taking a batch to it being stored."
+    "gateway_commit_duration_seconds", Source.GATEWAY, "Time to store a batch of alerts."
 )
 GATEWAY_COMMIT_ALERTS = histogram(
     "gateway_commit_alerts",
@@ -51,12 +49,10 @@ GATEWAY_COMMIT_ALERTS = histogram(
     "Alerts that share one write.",
     buckets=(1, 2, 5, 10, 20, 50, 100, 200, 500, 1000),
 )
-GATEWAY_CONFLICTS = counter("gateway_conflicts_total", Source.GATEWAY, "Writes that lost a race and were decided anew.")
-GATEWAY_STORM_ALERTS = counter(
-    "gateway_storm_alerts_total", Source.GATEWAY, "Alerts handed to the Incident of a storm."
-)
+GATEWAY_CONFLICTS = counter("gateway_conflicts_total", Source.GATEWAY, "Writes retried after a conflict.")
+GATEWAY_STORM_ALERTS = counter("gateway_storm_alerts_total", Source.GATEWAY, "Alerts added to an alert storm Incident.")
 GATEWAY_PENDING_BYTES = gauge("gateway_pending_bytes", Source.GATEWAY, "Bytes of bodies that are being read or stored.")
 GATEWAY_PENDING_REQUESTS = gauge("gateway_pending_requests", Source.GATEWAY, "POSTs of alerts in flight.")
 GATEWAY_STORMS = gauge(
-    "gateway_storms", Source.GATEWAY, "Namespaces whose new targets get no Incident of their own now."
+    "gateway_storms", Source.GATEWAY, "Namespaces in an alert storm, where new targets share one Incident."
 )

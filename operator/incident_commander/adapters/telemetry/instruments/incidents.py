@@ -1,4 +1,4 @@
-"""What becomes of Incidents: metrics of the coordinator, and those of the executor about its writes."""
+"""Incident lifecycle and remediation metrics."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Recovery(enum.StrEnum):
 
 
 class ApprovalEnd(enum.StrEnum):
-    """How the wait for a person ended. Overtaken: the alert resolved or the target went away meanwhile."""
+    """The result of an approval request. Overtaken: the alert resolved or the target was deleted first."""
 
     APPROVED = "Approved"
     REJECTED = "Rejected"
@@ -40,7 +40,7 @@ class ApprovalEnd(enum.StrEnum):
 
 
 class UndoResult(enum.StrEnum):
-    """Undone: the target shows the old values again. Failed: it does not, or nobody can tell."""
+    """The result of an undo. Failed: the original values were not restored or could not be confirmed."""
 
     UNDONE = "Undone"
     FAILED = "Failed"
@@ -56,65 +56,65 @@ class Effect(enum.StrEnum):
 INCIDENTS_OPENED = counter(
     "incidents_opened_total",
     Source.COORDINATOR,
-    "Incidents that were taken up.",
+    "Incidents opened.",
     severity=SEVERITIES,
 )
 INCIDENTS_ENDED = counter(
     "incidents_ended_total",
     Source.COORDINATOR,
-    "Incidents that came to an end. One that is undone later, or heals after it was handed over, ends again.",
+    "Incidents that reached a terminal phase. Counted again after a later undo, or a recovery after escalation.",
     outcome=OUTCOMES,
     severity=SEVERITIES,
 )
 IMPACT_MINUTES = counter(
     "impact_minutes_total",
     Source.COORDINATOR,
-    "Minutes in which users felt Incidents that are over; without measured requests or pods, minutes of their alerts.",
+    "Minutes of user impact from closed Incidents. Falls back to alert duration without request or pod metrics.",
     severity=SEVERITIES,
 )
 IMPACT_COST = counter(
     "impact_cost_total",
     Source.COORDINATOR,
-    "What Incidents that are over cost, by the ServiceProfiles of their targets: an estimate.",
-    currency="as ServiceProfiles name it, for example EUR",
+    "Estimated cost of closed Incidents, based on their targets' ServiceProfiles.",
+    currency="currency of the ServiceProfile, for example EUR",
 )
 INCIDENT_CAUSES = counter(
     "incident_causes_total",
     Source.COORDINATOR,
-    "Incidents that came to an end, by the likeliest cause that was diagnosed.",
+    "Closed Incidents by top-ranked cause.",
     cause=CAUSES,
     outcome=OUTCOMES,
 )
 INCIDENT_DURATION = histogram(
     "incident_duration_seconds",
     Source.COORDINATOR,
-    "From an Incident's creation to its end.",
+    "Time from an Incident's creation to a terminal phase.",
     buckets=SLOW,
     outcome=OUTCOMES,
 )
 RECOVERY_DURATION = histogram(
     "recovery_duration_seconds",
     Source.COORDINATOR,
-    "From the first alert's startsAt to recovery being proven. Only ends that were measured healthy count.",
+    "Time from the first alert's startsAt to verified recovery.",
     buckets=SLOW,
     outcome=tuple(r.value for r in Recovery),
 )
 OPEN_INCIDENTS = gauge(
     "open_incidents",
     Source.COORDINATOR,
-    "Incidents that are being worked on, as the watch sees them.",
+    "Open Incidents by phase.",
     phase=OPEN_PHASES,
 )
 OPEN_INCIDENT_AGE = gauge(
     "open_incident_phase_age_seconds",
     Source.COORDINATOR,
-    "How long the Incident that is longest in this phase has been there, as this process saw it; 0 when there is none.",
+    "Longest time that an open Incident has been in this phase, as observed by this process; 0 if there is none.",
     phase=OPEN_PHASES,
 )
 OPEN_STORMS = gauge(
     "open_storms",
     Source.COORDINATOR,
-    "Open Incidents that stand for an alert storm of their namespace.",
+    "Open alert storm Incidents.",
 )
 PHASE_TRANSITIONS = counter(
     "phase_transitions_total",
@@ -131,48 +131,46 @@ PHASE_DURATION = histogram(
     phase=OPEN_PHASES,
 )
 
-# People and guards.
+# Notifications, approvals and guards.
 NOTIFICATIONS = counter(
     "notifications_total",
     Source.COORDINATOR,
-    "Messages to people. Failed: refused, or not taken in several tries, of which more follow; Dropped: given up.",
+    "Notifications by result. Failed: rejected or repeatedly undelivered; will be retried. Dropped: abandoned.",
     result=("Sent", "Failed", "Dropped"),
 )
-_DESTINATION = "names of destinations of messages, of which there are 16 at most"
+_DESTINATION = "notification destination name (at most 16)"
 NOTIFICATION_DELAY = histogram(
     "notification_delay_seconds",
     Source.COORDINATOR,
-    "From the time at which a message was to be sent until a destination had it.",
+    "Time from a notification being due to its delivery.",
     destination=_DESTINATION,
 )
 NOTIFICATION_FAILURES = counter(
     "notification_failures_total",
     Source.COORDINATOR,
-    "Messages that a destination refused, or did not take in several tries.",
+    "Notifications that a destination rejected or that failed after several attempts.",
     destination=_DESTINATION,
 )
-APPROVALS_REQUESTED = counter(
-    "approvals_requested_total", Source.COORDINATOR, "Plans that a person was asked to approve."
-)
+APPROVALS_REQUESTED = counter("approvals_requested_total", Source.COORDINATOR, "Plans submitted for approval.")
 APPROVAL_DURATION = histogram(
     "approval_duration_seconds",
     Source.COORDINATOR,
-    "From asking a person to the decision, or to the end of the wait.",
+    "Time from an approval request to its decision, expiry or cancellation.",
     buckets=SLOW,
     decision=tuple(e.value for e in ApprovalEnd),
 )
 STEPS = counter(
     "steps_total",
     Source.EXECUTOR,
-    "Steps of plans that the executor carried out, or did not.",
+    "Plan steps by action and outcome.",
     action=ACTIONS,
     outcome=tuple(o.value for o in StepOutcome),
 )
 GUARD_REFUSALS = counter(
     "guard_refusals_total",
     Source.DECIDING,
-    "Plans that a guard did not allow: refused for good (as the executor sees it), or waiting until it may allow them "
-    "(before the vote as the coordinator sees it, after it as the executor does).",
+    "Plans blocked by a guard. Refused: permanently, counted by the executor. Waiting: deferred, counted by the "
+    "coordinator before the vote and by the executor after it.",
     guard="name of the guard",
     reason="reason code of the guard",
     effect=tuple(e.value for e in Effect),
@@ -180,13 +178,13 @@ GUARD_REFUSALS = counter(
 VERIFICATION_RESULTS = counter(
     "verification_results_total",
     Source.COORDINATOR,
-    "Attempts that were measured. Missing data is Inconclusive.",
+    "Verifications of remediation attempts. Missing data is Inconclusive.",
     result=tuple(r.value for r in CheckResult),
 )
 UNDO_RESULTS = counter(
     "undo_results_total",
     Source.COORDINATOR,
-    "Attempts that were to be taken back. Failed: the target does not show the old values, or nobody can tell.",
+    "Undo operations. Failed: the original values were not restored or could not be confirmed.",
     result=tuple(r.value for r in UndoResult),
 )
 CIRCUIT_BREAKER_STATE = gauge(

@@ -1,7 +1,6 @@
-"""What a metric of ours is: its name, what it means, who exposes it, and every value that its labels may have.
+"""Metric declarations, from which both the collectors and docs/reference/metrics.md are generated.
 
-One declaration per metric, from which the real one and its line in docs/reference/metrics.md are made. Base units;
-names of objects are no label values, but for the Agents': whoever installs them decides how many there are (up to 64).
+Metrics use base units. Object names are never label values, except those of Agents (at most 64).
 """
 
 from __future__ import annotations
@@ -21,9 +20,9 @@ from incident_commander.api.statement import Severity
 
 PREFIX = "incident_commander_"
 FAST = (0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0)
-"""Buckets (seconds) of what machines do by themselves."""
+"""Buckets in seconds for requests and reconciles."""
 SLOW = (1.0, 2.0, 5.0, 10.0, 15.0, 30.0, 60.0, 120.0, 300.0, 600.0, 1800.0, 3600.0)
-"""Buckets (seconds) of what an Incident goes through; minutes are what people think in."""
+"""Buckets in seconds for Incident phases."""
 
 PHASES = tuple(p.value for p in Phase)
 OPEN_PHASES = tuple(p.value for p in Phase if not p.terminal)
@@ -33,11 +32,11 @@ CAUSES = tuple(c.value for c in Cause)
 ROLES = tuple(r.value for r in Role)
 
 Values = tuple[str, ...] | str
-"""All values of a label, or in words what they are where code elsewhere names them."""
+"""A label's possible values, or a description if they are defined elsewhere."""
 
 
 class Source(enum.StrEnum):
-    """Which processes expose it."""
+    """The processes that expose a metric."""
 
     COORDINATOR = "coordinator"
     EXECUTOR = "executor"
@@ -52,10 +51,9 @@ _Metric = TypeVar("_Metric", Counter, Gauge, Histogram)
 
 @dataclass(frozen=True, slots=True)
 class Instrument(Generic[_Metric]):
-    """A metric before there is a registry for it.
+    """A metric declaration, independent of a registry.
 
-    ``name`` is what PromQL knows it as, without ``_bucket``, ``_sum`` and ``_count`` of histograms, whose ``buckets``
-    are upper bounds.
+    ``name`` excludes histogram suffixes such as ``_bucket``. ``buckets`` are upper bounds.
     """
 
     made: type[_Metric]
@@ -67,7 +65,7 @@ class Instrument(Generic[_Metric]):
 
     @property
     def type(self) -> str:
-        """As Prometheus calls it."""
+        """The Prometheus metric type."""
         return self.made.__name__.lower()
 
     @property
@@ -76,14 +74,14 @@ class Instrument(Generic[_Metric]):
         return tuple(f"{self.name}{end}" for end in (("_bucket", "_sum", "_count") if self.buckets else ("",)))
 
     def make(self, registry: CollectorRegistry) -> _Metric:
-        """The real one, in ``registry``."""
+        """Create and register the collector."""
         more: dict[str, Any] = {"buckets": self.buckets} if self.buckets else {}
         return self.made(self.name, self.text, tuple(self.labels), registry=registry, **more)
 
     def begin(self, metric: _Metric) -> None:
-        """Show every series from the start, at 0: a counter that appears with its first event hides it from increase().
+        """Initialise every series to 0 so that increase() sees the first event.
 
-        Does nothing where the label values are not all known beforehand.
+        Does nothing unless all label values are known in advance.
         """
         listed = [values for values in self.labels.values() if not isinstance(values, str)]
         if self.labels and len(listed) == len(self.labels):
@@ -92,17 +90,17 @@ class Instrument(Generic[_Metric]):
 
 
 def counter(name: str, source: Source, text: str, **labels: Values) -> Instrument[Counter]:
-    """Declare what only grows."""
+    """Declare a counter."""
     return Instrument(Counter, PREFIX + name, source, text, labels)
 
 
 def gauge(name: str, source: Source, text: str, **labels: Values) -> Instrument[Gauge]:
-    """Declare what is now."""
+    """Declare a gauge."""
     return Instrument(Gauge, PREFIX + name, source, text, labels)
 
 
 def histogram(
     name: str, source: Source, text: str, *, buckets: tuple[float, ...] = FAST, **labels: Values
 ) -> Instrument[Histogram]:
-    """Declare what is measured again and again."""
+    """Declare a histogram."""
     return Instrument(Histogram, PREFIX + name, source, text, labels, buckets)

@@ -1,25 +1,25 @@
-"""Language models: what they are asked, what they answer, and what that costs."""
+"""Language model usage and cost metrics."""
 
 from __future__ import annotations
 
 from incident_commander.adapters.telemetry.instruments.instrument import Source, counter, histogram
 
-_TASK = "what was asked: classify, hypotheses, explain, summary, translate"
-_MODEL = "its name in `languageModels.models`"
+_TASK = "task name: classify, hypotheses, explain, summary, translate"
+_MODEL = "model name in `languageModels.models`"
 _RESULTS = "Answered, Failed, Misshapen, Blocked (by the guardrail), NotPaid (a cap is reached)"
 
 MODEL_CALLS = counter(
     "language_model_calls_total",
     Source.COORDINATOR,
-    "Questions to language models. Where one has no answer of use, the next one is asked.",
+    "Language model requests. An unusable response falls back to the next model.",
     task=_TASK,
-    model=f"{_MODEL}; none: the guardrail let nobody be asked",
+    model=f"{_MODEL}; none: the guardrail blocked the request",
     result=_RESULTS,
 )
 MODEL_LATENCY = histogram(
     "language_model_answer_duration_seconds",
     Source.COORDINATOR,
-    "Time until a model answered.",
+    "Language model response latency.",
     buckets=(0.25, 0.5, 1.0, 2.0, 3.0, 5.0, 10.0, 15.0, 20.0, 30.0, 60.0, 120.0),
     task=_TASK,
     model=_MODEL,
@@ -27,7 +27,7 @@ MODEL_LATENCY = histogram(
 MODEL_TOKENS = counter(
     "language_model_tokens_total",
     Source.COORDINATOR,
-    "Tokens that models read and wrote.",
+    "Input (Read) and output (Written) tokens.",
     task=_TASK,
     model=_MODEL,
     direction="Read, Written",
@@ -42,25 +42,25 @@ MODEL_COST = counter(
 MODEL_SAVED = counter(
     "language_model_saved_dollars_total",
     Source.COORDINATOR,
-    "US dollars that the dearest of the models would have cost more for the same tokens.",
+    "US dollars saved compared with using the most expensive configured model for the same tokens.",
     task=_TASK,
 )
 CLAIMS_DROPPED = counter(
     "language_model_claims_dropped_total",
     Source.COORDINATOR,
-    "Claims that were left out: without evidence, with a link or a command, or with names and numbers of their own.",
+    "Model claims dropped for lacking evidence or containing a link, a command, or unsupported names or numbers.",
     task=_TASK,
     model=_MODEL,
 )
 MODEL_CAPS = counter(
     "language_model_caps_reached_total",
     Source.COORDINATOR,
-    "Hours, days and months in which a cap on the costs of models did not allow a question; each is counted once.",
+    "Budget periods in which a spending cap blocked at least one request.",
     scope=("Cluster", "Namespace"),
     period=("hour", "day", "month"),
 )
 MODELS_UNUSABLE = counter(
     "language_models_unusable_total",
     Source.COORDINATOR,
-    "Starts of a coordinator that could not use `languageModels` as it is, and asks no model.",
+    "Coordinator starts with an invalid `languageModels` configuration, which disables all models.",
 )

@@ -1,4 +1,4 @@
-"""What every process tells of itself."""
+"""Metrics exposed by every process."""
 
 from __future__ import annotations
 
@@ -9,33 +9,33 @@ _COMPONENT = "`coordinator`, `executor`, `gateway` or `agent-<name>`"
 RECONCILE_DURATION = histogram(
     "reconcile_duration_seconds",
     Source.ALL,
-    "One reconcile of one Incident. Retried: the API server gave no usable answer. Crashed: a defect.",
+    "Duration of an Incident reconcile. Retried: an API server request failed. Crashed: an unexpected exception.",
     component=_COMPONENT,
     result=("Done", "Retried", "Crashed", "Cancelled"),
 )
 QUEUE_WAIT = histogram(
     "queue_wait_seconds",
     Source.ALL,
-    "From an Incident being due to being worked on.",
+    "Time that a due Incident waited in the work queue.",
     component=_COMPONENT,
 )
 QUEUE_DEPTH = gauge("queue_depth", Source.ALL, "Incidents that are due and not yet worked on.", component=_COMPONENT)
 QUEUE_OLDEST = gauge(
     "queue_oldest_age_seconds",
     Source.ALL,
-    "How long the Incident that waits longest has been due; 0 when none waits.",
+    "Wait time of the oldest due Incident; 0 if the queue is empty.",
     component=_COMPONENT,
 )
 QUEUE_LONGEST_RUNNING = gauge(
     "queue_longest_running_seconds",
     Source.ALL,
-    "How long the longest reconcile has been running; 0 when idle. 300 makes the process not live.",
+    "How long the longest reconcile has been running; 0 when idle. The liveness probe fails at 300.",
     component=_COMPONENT,
 )
 API_REQUESTS = counter(
     "api_requests_total",
     Source.ALL,
-    "Requests to the API server; code 0 is no answer at all. Watches are not counted.",
+    "Requests to the API server; code 0 means no response. Watches are not counted.",
     component=_COMPONENT,
     verb=("GET", "POST", "PATCH", "DELETE"),
     code="HTTP status code, or 0",
@@ -43,14 +43,14 @@ API_REQUESTS = counter(
 API_LATENCY = histogram(
     "api_request_duration_seconds",
     Source.ALL,
-    "Requests to the API server.",
+    "API server request latency.",
     component=_COMPONENT,
     verb=("GET", "POST", "PATCH", "DELETE"),
 )
 PROMETHEUS_LATENCY = histogram(
     "prometheus_query_duration_seconds",
     Source.ALL,
-    "Queries of the configured Prometheus. Failed: no usable answer, so the evidence has a gap.",
+    "Prometheus query latency. Failed: no usable response, which leaves a gap in the evidence.",
     result=("Answered", "Failed"),
 )
 LEASE_HELD = gauge(
@@ -59,7 +59,7 @@ LEASE_HELD = gauge(
 BUILD_INFO = gauge(
     "build_info",
     Source.ALL,
-    "Always 1; the labels say what runs.",
+    "Always 1; the labels give the running versions.",
     version="version of Incident Commander",
     python_version="version of Python",
 )
