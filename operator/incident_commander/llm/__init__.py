@@ -1,1 +1,1 @@
-"""What language models are asked, which of them, and for how much. What they answer explains; nobody acts on it."""
+"""Language model prompts, routing and budgets. Model output is informational and never triggers an action."""

@@ -1,4 +1,4 @@
-"""How much language models may cost in an hour, a day and a month (UTC), in all and for each namespace. Pure."""
+"""Hourly, daily and monthly (UTC) spending caps for language models, per cluster and per namespace."""
 
 from __future__ import annotations
 
@@ -12,14 +12,14 @@ from pydantic import BaseModel, ConfigDict
 
 
 class Period(enum.StrEnum):
-    """What a cap is about."""
+    """A budget period."""
 
     HOUR = "hour"
     DAY = "day"
     MONTH = "month"
 
     def of(self, at: datetime) -> str:
-        """The one that a time is in; later ones sort behind."""
+        """Return the sortable key of the period that contains the time."""
         return at.astimezone(UTC).strftime(_FORMATS[self])
 
 
@@ -41,7 +41,7 @@ class Amount:
 
 
 class Spent(BaseModel):
-    """In one hour, day or month; as it is stored."""
+    """The stored usage for one period."""
 
     model_config = ConfigDict(frozen=True)
 
@@ -49,39 +49,39 @@ class Spent(BaseModel):
     dollars: Decimal
     tokens: int
     told: bool = False
-    """Whether people were told that its cap is reached."""
+    """Whether reaching the cap has been reported."""
 
 
 Account = Mapping[Period, Spent]
 OTHERS = "*"
-"""Stands for each namespace that is not named."""
+"""The key of the default caps for unlisted namespaces."""
 
 
 @dataclass(frozen=True, slots=True)
 class Limits:
-    """``reserve``: percent of each cap that are kept for Critical Incidents."""
+    """Spending caps. ``reserve`` is the percentage of each cap reserved for Critical Incidents."""
 
     caps: Mapping[Period, Amount]
     reserve: int
     namespaces: Mapping[str, Mapping[Period, Amount]] = field(default_factory=dict)
-    """Caps for the Incidents of one namespace, beside those of all."""
+    """Per-namespace caps, applied in addition to the cluster caps."""
 
     def within(self, namespace: str) -> Limits | None:
-        """Those of one namespace; None: it has none of its own."""
+        """Return a namespace's limits, or None if it has none."""
         caps = self.namespaces.get(namespace, self.namespaces.get(OTHERS))
         return Limits(caps, self.reserve) if caps else None
 
 
 @dataclass(frozen=True, slots=True)
 class Reached:
-    """A cap that does not allow a question, and why."""
+    """A cap that blocks a request, with the reason."""
 
     period: Period
     why: str
     wanted: str
-    """What the question may cost."""
+    """The request's maximum cost."""
     told: bool
-    """Whether people know already."""
+    """Whether this has already been reported."""
 
 
 DEFAULT = Limits(
@@ -95,42 +95,42 @@ DEFAULT = Limits(
 
 
 def refusal(limits: Limits, spent: Account, wanted: Amount, at: datetime, *, critical: bool) -> Reached | None:
-    """The cap that does not allow it, with how much of it is used; None: all do."""
-    share = 100 if critical else 100 - limits.reserve
-    kept = "" if critical or not limits.reserve else f", of which {limits.reserve} % are for Critical Incidents"
+    """Return the first cap that the request would exceed, or None."""
+    percent = 100 if critical else 100 - limits.reserve
+    reserve_note = "" if critical or not limits.reserve else f", of which {limits.reserve} % are for Critical Incidents"
     for period, cap in limits.caps.items():
-        why = asked = ""
-        known = _current(spent.get(period), period.of(at))
-        if (known.dollars + wanted.dollars) * 100 > cap.dollars * share:
-            why, asked = f"{known.dollars:f} of {cap.dollars} US dollars", f"{wanted.dollars:f} dollars"
-        elif (known.tokens + wanted.tokens) * 100 > cap.tokens * share:
-            why, asked = f"{known.tokens} of {cap.tokens} tokens", f"{wanted.tokens} tokens"
-        if why:
-            return Reached(period, f"{why} of this {period} are spent{kept}", asked, known.told)
+        usage = cost = ""
+        current = _get_current_usage(spent.get(period), period.of(at))
+        if (current.dollars + wanted.dollars) * 100 > cap.dollars * percent:
+            usage, cost = f"{current.dollars:f} of {cap.dollars} US dollars", f"{wanted.dollars:f} dollars"
+        elif (current.tokens + wanted.tokens) * 100 > cap.tokens * percent:
+            usage, cost = f"{current.tokens} of {cap.tokens} tokens", f"{wanted.tokens} tokens"
+        if usage:
+            return Reached(period, f"{usage} of this {period} are spent{reserve_note}", cost, current.told)
     return None
 
 
 def counted(spent: Account, change: Amount, at: datetime) -> dict[Period, Spent]:
-    """What is spent once ``change`` of that time is counted. A period that is over is not looked at any more."""
-    found = dict(spent)
+    """Return the account with ``change`` applied at the given time. Superseded periods are not updated."""
+    account = dict(spent)
     for period in Period:
-        known, current = spent.get(period), period.of(at)
-        if known is None or known.period <= current:
-            now = _current(known, current)
+        stored, current = spent.get(period), period.of(at)
+        if stored is None or stored.period <= current:
+            now = _get_current_usage(stored, current)
             dollars, tokens = max(Decimal(0), now.dollars + change.dollars), max(0, now.tokens + change.tokens)
-            found[period] = now.model_copy(update={"dollars": dollars, "tokens": tokens})
-    return found
+            account[period] = now.model_copy(update={"dollars": dollars, "tokens": tokens})
+    return account
 
 
 def told(spent: Account, period: Period, at: datetime) -> dict[Period, Spent]:
-    """The same, once people know that this period's cap is reached."""
-    return {**spent, period: _current(spent.get(period), period.of(at)).model_copy(update={"told": True})}
+    """Return the account with the period's cap marked as reported."""
+    return {**spent, period: _get_current_usage(spent.get(period), period.of(at)).model_copy(update={"told": True})}
 
 
 def lasting(spent: Account, at: datetime) -> dict[Period, Spent]:
-    """Without periods that are over."""
-    return {period: one for period, one in spent.items() if one.period >= period.of(at)}
+    """Return the account without expired periods."""
+    return {period: usage for period, usage in spent.items() if usage.period >= period.of(at)}
 
 
-def _current(known: Spent | None, period: str) -> Spent:
+def _get_current_usage(known: Spent | None, period: str) -> Spent:
     return known if known is not None and known.period == period else Spent(period=period, dollars=Decimal(0), tokens=0)

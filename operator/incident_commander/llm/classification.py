@@ -1,4 +1,4 @@
-"""Which workload an alert is about that names none: one of those that exist, or none."""
+"""The task that selects an existing workload for an alert without a target."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _WORD = re.compile(r"[A-Z]?[a-z]{2,}|[A-Z]{3,}|[0-9]+")
 
 
 class Pick(Shape):
-    """The number of a workload; 0: none of them."""
+    """The number of the selected workload, or 0 for none."""
 
     workload: int
 
@@ -43,53 +43,53 @@ several.
 
 
 def likeliest(incident: Incident, workloads: Iterable[TargetRef]) -> list[TargetRef]:
-    """As many as a model is asked about: first those that have words in common with the alerts."""
-    heard = _words(" ".join(_alerts(incident)))
-    found = {ref: len(heard & _words(ref.name)) for ref in workloads}
-    return sorted(found, key=lambda ref: (-found[ref], str(ref)))[:MOST_CHOICES]
+    """Return the candidates to send to the model, ranked by terms shared with the alerts."""
+    alert_terms = _tokenise(" ".join(_format_alerts(incident)))
+    overlap = {ref: len(alert_terms & _tokenise(ref.name)) for ref in workloads}
+    return sorted(overlap, key=lambda ref: (-overlap[ref], str(ref)))[:MOST_CHOICES]
 
 
 def workload_of(choice: str) -> TargetRef:
-    """A choice as it is on record: ``Deployment/shop/web``."""
+    """Parse a recorded choice such as ``Deployment/shop/web``."""
     kind, namespace, name = choice.split("/")
     return TargetRef(api_version=_KINDS[kind].api_version, kind=kind, namespace=namespace, name=name)
 
 
 def confirmed(guess: Guess, health: WorkloadHealth) -> Taken:
-    """A pick counts only where the rules find the workload unwell."""
+    """Accept the model's choice only if the health rules find that workload unhealthy."""
     finding = said(f"{health.reason}: {health.message}")
     if health.healthy is not False:
         return Taken(dropped=[f"the rules find nothing wrong with it ({finding}): {guess.target}"])
     return Taken({"guess": guess.model_copy(update={"finding": finding})}, used=1)
 
 
-def _words(text: str) -> set[str]:
+def _tokenise(text: str) -> set[str]:
     return {word.lower() for word in _WORD.findall(text)}
 
 
-def _alerts(incident: Incident) -> list[str]:
-    found = [incident.spec.description] if incident.spec.description else []
+def _format_alerts(incident: Incident) -> list[str]:
+    texts = [incident.spec.description] if incident.spec.description else []
     for alert in incident.spec.alerts[:5]:
-        told = {**alert.labels, **alert.annotations}
-        found.append("; ".join(f"{name}={text}" for name, text in told.items()))
-    return [said(text) for text in found]
+        attributes = {**alert.labels, **alert.annotations}
+        texts.append("; ".join(f"{name}={text}" for name, text in attributes.items()))
+    return [said(text) for text in texts]
 
 
-def _fits(incident: Incident, _: Around) -> bool:
-    """Where nobody knows what it is about, and so nothing could be done."""
+def _is_applicable(incident: Incident, _: Around) -> bool:
+    """Return True if the Incident was escalated without a known target."""
     seen = incident.status.assessment.target if incident.status.assessment is not None else None
     return incident.status.phase is Phase.ESCALATED and incident.spec.target_ref is None and seen is None
 
 
-def _evidence(incident: Incident, around: Around) -> str:
+def _build_evidence(incident: Incident, around: Around) -> str:
     choices: Sequence[TargetRef] = around.workloads
     if not choices:
         return ""
     workloads = [{"number": number, "workload": str(ref)} for number, ref in enumerate(choices, 1)]
-    return as_json({"alerts": _alerts(incident), "workloads": workloads})
+    return as_json({"alerts": _format_alerts(incident), "workloads": workloads})
 
 
-def _taken(answer: Pick, _: str, __: Incident, around: Around) -> Taken:
+def _validate_response(answer: Pick, _: str, __: Incident, around: Around) -> Taken:
     if answer.workload == 0:
         return Taken()
     if not 1 <= answer.workload <= len(around.workloads):
@@ -97,4 +97,4 @@ def _taken(answer: Pick, _: str, __: Incident, around: Around) -> Taken:
     return Taken({"guess": Guess(target=around.workloads[answer.workload - 1], finding="")}, used=1)
 
 
-CLASSIFICATION = Inquiry(CLASSIFY, _fits, _evidence, _taken)
+CLASSIFICATION = Inquiry(CLASSIFY, _is_applicable, _build_evidence, _validate_response)

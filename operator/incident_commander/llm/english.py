@@ -1,4 +1,4 @@
-"""English words by what they do in a sentence, as far as ``orders`` has to know. Pure."""
+"""English word classes that ``orders`` uses to detect instructions."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ ALWAYS = _words(
     uninstall unlock unmount unplug unseal upload vacuum verify widen wipe withdraw write
     """
 )
-"""Verbs that are no nouns: what begins with one of them has no subject."""
+"""Verbs that are not nouns. A clause that starts with one is imperative."""
 
 ALSO_NOUNS = _words(
     """
@@ -47,7 +47,7 @@ OBJECTS = _words(
     whoever your
     """
 )
-"""Behind a verb that has no subject, and hardly behind a noun."""
+"""Words that follow an imperative verb but rarely a noun."""
 
 OPENERS = _words(
     """
@@ -63,7 +63,7 @@ OPENERS = _words(
     yesterday yet
     """
 )
-"""With which statements begin."""
+"""Words that start declarative sentences."""
 
 SKIPPED = _words(
     """
@@ -71,7 +71,7 @@ SKIPPED = _words(
     now or otherwise rather second simply so then there therefore thus yet
     """
 )
-"""What may stand before an order, as before anything."""
+"""Leading words that can precede both instructions and statements."""
 
 GOVERNING = _words(
     """
@@ -79,21 +79,21 @@ GOVERNING = _words(
     not that they to we were which who will won't would
     """
 )
-"""Behind one of them a verb without an ending has a subject."""
+"""Words after which a base-form verb is not imperative."""
 
 SUBORDINATE = _words(
     """
     after as because before if since so than that unless until what whatever when where which while who whose
     """
 )
-"""What begins a clause within a clause, with a verb of its own."""
+"""Words that start a subordinate clause."""
 
 PLACES = _words(
     """
     after as at before by during for from if in instead on once over to under until when while with within
     """
 )
-"""With which it is told where or when, before a statement or an order."""
+"""Words that start an introductory phrase of place or time."""
 
 ENGLISH = _words(
     """
@@ -101,4 +101,4 @@ ENGLISH = _words(
     those two which with
     """
 )
-"""Words that no other language has, of which most sentences have one."""
+"""Common words that identify a sentence as English."""

@@ -1,4 +1,4 @@
-"""Two sentences about an Incident whose cause the rules do not know, each with the evidence that it rests on."""
+"""The task that explains an Incident of unknown cause in up to two sentences with citations."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ MOST_CLAIMS = 2
 
 
 class Sentences(Shape):
-    """What is answered."""
+    """The response schema."""
 
     claims: list[Sentence]
 
@@ -38,10 +38,10 @@ def _evidence(incident: Incident, _: Around) -> str:
     return written(incident, evidence_of(incident))
 
 
-def _taken(answer: Sentences, _: str, incident: Incident, __: Around) -> Taken:
+def _validate_response(answer: Sentences, _: str, incident: Incident, __: Around) -> Taken:
     sieve = Sieve(evidence_of(incident), MOST_CLAIMS, about=target_of(incident))
-    claims = [claim for one in answer.claims for claim in sieve.keep(one)]
+    claims = [claim for sentence in answer.claims for claim in sieve.keep(sentence)]
     return Taken({"claims": claims, "dropped": len(sieve.dropped)}, len(claims), sieve.dropped)
 
 
-EXPLANATION = Inquiry(EXPLAIN, cause_unknown, _evidence, _taken)
+EXPLANATION = Inquiry(EXPLAIN, cause_unknown, _evidence, _validate_response)

@@ -1,4 +1,4 @@
-"""Who answered lately, and how fast. Pure."""
+"""Tracking of recent model failures and latency."""
 
 from __future__ import annotations
 
@@ -6,32 +6,32 @@ from collections.abc import Sequence
 from datetime import datetime, timedelta
 
 AVOIDED = timedelta(minutes=5)
-"""How long a model that failed is asked after the others."""
-_NEWEST = 0.3
-"""Weight of the last answer in how long a model takes."""
+"""How long a failed model is tried last."""
+_LATENCY_SMOOTHING = 0.3
+"""Weight of the newest sample in the moving average of latency."""
 
 
 class Health:
-    """Of all models of a process; it begins without a grudge."""
+    """In-memory health of the configured models, which all start as healthy."""
 
     def __init__(self) -> None:
         self._failed: dict[str, datetime] = {}
         self._seconds: dict[str, float] = {}
 
     def failed(self, name: str, at: datetime) -> None:
-        """It gave no answer of use."""
+        """Record a failed request."""
         self._failed[name] = at
 
     def answered(self, name: str, seconds: float) -> None:
-        """It did, after so long."""
+        """Record a successful request and its latency."""
         self._failed.pop(name, None)
-        self._seconds[name] = _NEWEST * seconds + (1 - _NEWEST) * self._seconds.get(name, seconds)
+        self._seconds[name] = _LATENCY_SMOOTHING * seconds + (1 - _LATENCY_SMOOTHING) * self._seconds.get(name, seconds)
 
     def ordered(self, names: Sequence[str], now: datetime, seconds: float) -> list[str]:
-        """As they stand, but last those that failed lately, and before them those too slow for these ``seconds``."""
+        """Sort models stably: healthy first, then those slower than ``seconds``, then those that failed recently."""
 
-        def doubt(name: str) -> tuple[bool, bool]:
+        def penalty(name: str) -> tuple[bool, bool]:
             failed = self._failed.get(name)
             return failed is not None and now - failed < AVOIDED, self._seconds.get(name, 0.0) > seconds
 
-        return sorted(names, key=doubt)
+        return sorted(names, key=penalty)

@@ -1,4 +1,4 @@
-"""Causes that a model supposes where the rules know none: on them alone nothing is planned."""
+"""The task that suggests causes when the rules find none. Suggestions alone never lead to a plan."""
 
 from __future__ import annotations
 
@@ -19,15 +19,15 @@ MOST = 3
 
 
 class Supposed(Sentence):
-    """One cause, how sure the model is, and why."""
+    """A suggested cause with its confidence and rationale."""
 
     cause: Annotated[str, WithJsonSchema({"enum": [*Cause], "type": "string"})]
-    """Not every product holds a model to the list: another word costs this one only."""
+    """A string, because some providers ignore enums. An invalid value then drops only this hypothesis."""
     confidence: int
 
 
 class Supposition(Shape):
-    """What is answered."""
+    """The response schema."""
 
     hypotheses: list[Supposed]
 
@@ -52,39 +52,43 @@ answer with Unknown. If no cause of the list fits the facts, answer with none.
 
 
 def standing(supposed: Suggestion, rules: Sequence[Hypothesis]) -> int:
-    """How sure it is by now: what the rules find themselves for the same cause lifts it, and nothing else does."""
-    return max(supposed.confidence, *(one.confidence for one in rules if one.cause is supposed.cause), 0)
+    """Return a suggestion's confidence, raised only by rule-based hypotheses with the same cause."""
+    return max(
+        supposed.confidence, *(hypothesis.confidence for hypothesis in rules if hypothesis.cause is supposed.cause), 0
+    )
 
 
-def _evidence(incident: Incident, _: Around) -> str:
+def _build_evidence(incident: Incident, _: Around) -> str:
     return written(incident, evidence_of(incident))
 
 
-def _taken(answer: Supposition, model: str, incident: Incident, _: Around) -> Taken:
+def _validate_response(answer: Supposition, model: str, incident: Incident, _: Around) -> Taken:
     sieve = Sieve(evidence_of(incident), MOST, about=target_of(incident))
-    kept: dict[Cause, Suggestion] = {}
-    for one in answer.hypotheses:
-        if why := _flaw(one.cause, kept):
-            sieve.drop(why, one.sentence)
+    accepted: dict[Cause, Suggestion] = {}
+    for hypothesis in answer.hypotheses:
+        if why := _find_rejection_reason(hypothesis.cause, accepted):
+            sieve.drop(why, hypothesis.sentence)
             continue
-        for found in _suggested(one, sieve, model):
-            kept[found.cause] = found
-    return Taken({"hypotheses": list(kept.values())}, len(kept), sieve.dropped)
+        for suggestion in _build_suggestions(hypothesis, sieve, model):
+            accepted[suggestion.cause] = suggestion
+    return Taken({"hypotheses": list(accepted.values())}, len(accepted), sieve.dropped)
 
 
-def _flaw(cause: str, kept: Mapping[Cause, Suggestion]) -> str:
-    """Why it is none to look at; empty: it is one."""
+def _find_rejection_reason(cause: str, accepted: Mapping[Cause, Suggestion]) -> str:
+    """Return why a suggested cause is rejected, or an empty string."""
     if cause not in [*Cause]:
         return f"names {said(cause)[:100]}, which is no cause of the list"
     if cause == Cause.UNKNOWN:
         return "names no cause"
-    return "names a cause twice" if cause in kept else ""
+    return "names a cause twice" if cause in accepted else ""
 
 
-def _suggested(one: Supposed, sieve: Sieve, model: str) -> Iterator[Suggestion]:
-    sure = min(max(one.confidence, 0), MOST_SURE)
-    for claim in sieve.keep(one):
-        yield Suggestion(text=claim.text, evidence=claim.evidence, cause=Cause(one.cause), confidence=sure, model=model)
+def _build_suggestions(hypothesis: Supposed, sieve: Sieve, model: str) -> Iterator[Suggestion]:
+    confidence = min(max(hypothesis.confidence, 0), MOST_SURE)
+    for claim in sieve.keep(hypothesis):
+        yield Suggestion(
+            text=claim.text, evidence=claim.evidence, cause=Cause(hypothesis.cause), confidence=confidence, model=model
+        )
 
 
-HYPOTHESES = Inquiry(SUPPOSE, cause_unknown, _evidence, _taken)
+HYPOTHESES = Inquiry(SUPPOSE, cause_unknown, _build_evidence, _validate_response)

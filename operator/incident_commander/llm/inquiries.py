@@ -1,4 +1,4 @@
-"""All that is asked about an Incident, in this order."""
+"""The model tasks for an Incident, in execution order."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is asked about an Incident that has ended: when, with which evidence, and what of the answer counts. Pure."""
+"""Model tasks for finished Incidents: when they apply, their evidence and their response validation."""
 
 from __future__ import annotations
 
@@ -16,52 +16,52 @@ from incident_commander.llm.task import Answer, Task
 
 @dataclass(frozen=True, slots=True)
 class Around:
-    """What is known beside the Incident."""
+    """Context for a task beyond the Incident itself."""
 
     language: str = ""
-    """Of the team, as a language tag; empty: English is fine."""
+    """The team's language tag. Empty means English."""
     workloads: Sequence[TargetRef] = ()
-    """What an Incident without a target may be about."""
+    """Candidate targets for an Incident without one."""
     patterns: Sequence[Pattern] = ()
-    """The Incident as memory has it, and past ones of which it may be another."""
+    """This Incident's Pattern, followed by similar past ones."""
 
     def told(self) -> list[str]:
-        """As it is on record."""
-        found = [self.language, *map(str, self.workloads)]
-        return found if any(found) else []
+        """Return the context in the format stored with an answer."""
+        context = [self.language, *map(str, self.workloads)]
+        return context if any(context) else []
 
 
 @dataclass(frozen=True, slots=True)
 class Taken:
-    """What of an answer counts."""
+    """The accepted and rejected parts of a response."""
 
     fields: Mapping[str, Any] = field(default_factory=dict)
-    """Of ``Explanation``."""
+    """Updates to ``Explanation`` fields."""
     used: int = 0
     dropped: Sequence[str] = ()
-    """The rest, each with the reason before it."""
+    """Rejected parts, each prefixed with the reason."""
 
 
 @dataclass(frozen=True, slots=True)
 class Inquiry(Generic[Answer]):
-    """One task, and what it means for an Incident."""
+    """A task and the functions that apply it to an Incident."""
 
     task: Task[Answer]
     fits: Callable[[Incident, Around], bool]
-    """Whether it is worth asking."""
+    """Returns True if the task applies."""
     evidence: Callable[[Incident, Around], str]
-    """What is sent, as JSON; empty: there is nothing to ask about."""
+    """Returns the evidence as JSON, or an empty string to skip the request."""
     take: Callable[[Answer, str, Incident, Around], Taken]
-    """``str`` is the name of the model."""
+    """Validates the response. The ``str`` argument is the model name."""
 
 
 def concerns_people(incident: Incident, _: Around) -> bool:
-    """Whether somebody looks at it: it was resolved, left to people, or they were told what could be done."""
+    """Return True if users will review the Incident: it was resolved, escalated or has a recommendation."""
     status = incident.status
     return status.phase in (Phase.RESOLVED, Phase.ESCALATED) or status.outcome is Outcome.RECOMMENDED
 
 
 def cause_unknown(incident: Incident, _: Around) -> bool:
-    """Whether the rules ended without one."""
+    """Return True if rule-based diagnosis found no cause."""
     diagnosed = find_condition(incident.status.conditions, ConditionType.DIAGNOSED)
     return diagnosed is not None and diagnosed.reason == Reason.CAUSE_UNKNOWN

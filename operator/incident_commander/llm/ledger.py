@@ -1,4 +1,4 @@
-"""What language models cost so far: a ConfigMap, so that caps hold over restarts and for all replicas."""
+"""Model spending, stored in a ConfigMap so that caps apply across restarts and replicas."""
 
 from __future__ import annotations
 
@@ -27,26 +27,26 @@ from incident_commander.llm.budget import (
 from incident_commander.ports import Clock, Cluster, Object, PatchType
 
 NAME = "incident-commander-model-costs"
-_TRIES = 5
+_MAX_ATTEMPTS = 5
 _CLUSTER = ""
 """The account of all namespaces together."""
 Accounts = Mapping[str, Account]
-"""By namespace."""
+"""Accounts by namespace."""
 
 
 class CapReached(NotAnswered):
-    """Nothing may be spent on this question now. ``namespace`` is empty for the caps of all."""
+    """A spending cap blocks the request. ``namespace`` is empty for a cluster cap."""
 
     def __init__(self, namespace: str, reached: Reached) -> None:
         where = f"in namespace {namespace} " if namespace else ""
-        super().__init__(f"{where}{reached.why}, and a question may cost {reached.wanted}")
+        super().__init__(f"{where}{reached.why}, and the request may cost {reached.wanted}")
         self.namespace = namespace
         self.reached = reached
 
 
 @dataclass(frozen=True, slots=True)
 class SetAside:
-    """Money for one question, and for whom."""
+    """A budget reservation for one request."""
 
     amount: Amount
     namespace: str
@@ -54,9 +54,9 @@ class SetAside:
 
 
 class Ledger:
-    """Money is set aside before a question, and settled after the answer. After a crash what was set aside is spent.
+    """A ledger that reserves budget before a request and settles it afterwards.
 
-    ``tell`` is called once for each cap and period that does not allow a question.
+    After a crash, open reservations remain spent. ``tell`` is called once per cap and period that blocks a request.
     """
 
     def __init__(
@@ -71,68 +71,68 @@ class Ledger:
         self._clock = clock
         self._namespace = namespace
         self._limits = limits
-        self._tell = tell
+        self._notify = tell
 
     def now(self) -> datetime:
-        """By the clock that decides which hour it is."""
+        """Return the current time from the clock that determines budget periods."""
         return self._clock.now()
 
     async def set_aside(self, amount: Amount, *, critical: bool, namespace: str = "") -> SetAside:
-        """For an Incident of that namespace. Raises ``CapReached``, other ``NotAnswered``, and ``ClusterError``."""
+        """Reserve budget for a request. Raises ``CapReached``, another ``NotAnswered``, or ``ClusterError``."""
         now = self._clock.now()
 
-        def taken(accounts: Accounts) -> Accounts:
-            for owner, limits in self._limited(namespace).items():
+        def reserve(accounts: Accounts) -> Accounts:
+            for owner, limits in self._get_limits(namespace).items():
                 if reached := refusal(limits, accounts.get(owner, {}), amount, now, critical=critical):
                     raise CapReached(owner, reached)
-            return self._counted(accounts, namespace, amount, now)
+            return self._add_usage(accounts, namespace, amount, now)
 
         try:
-            await self._change(taken)
+            await self._update(reserve)
         except CapReached as cap:
-            if not cap.reached.told and self._tell is not None:
-                await self._tell(cap)
+            if not cap.reached.told and self._notify is not None:
+                await self._notify(cap)
                 owner, period = cap.namespace, cap.reached.period
-                await self._change(lambda accounts: {**accounts, owner: told(accounts.get(owner, {}), period, now)})
+                await self._update(lambda accounts: {**accounts, owner: told(accounts.get(owner, {}), period, now)})
             raise
         return SetAside(amount, namespace, now)
 
     async def settle(self, aside: SetAside, used: Amount) -> None:
-        """Count what was used instead of what was set aside. Raises ``ClusterError``."""
+        """Replace a reservation with the actual usage. Raises ``ClusterError``."""
         if used != aside.amount:
             change = used - aside.amount
-            await self._change(lambda accounts: self._counted(accounts, aside.namespace, change, aside.at))
+            await self._update(lambda accounts: self._add_usage(accounts, aside.namespace, change, aside.at))
 
-    def _limited(self, namespace: str) -> Mapping[str, Limits]:
-        own = self._limits.within(namespace) if namespace else None
-        return {_CLUSTER: self._limits} | ({namespace: own} if own is not None else {})
+    def _get_limits(self, namespace: str) -> Mapping[str, Limits]:
+        limits = self._limits.within(namespace) if namespace else None
+        return {_CLUSTER: self._limits} | ({namespace: limits} if limits is not None else {})
 
-    def _counted(self, accounts: Accounts, namespace: str, change: Amount, at: datetime) -> Accounts:
-        owners = self._limited(namespace)
+    def _add_usage(self, accounts: Accounts, namespace: str, change: Amount, at: datetime) -> Accounts:
+        owners = self._get_limits(namespace)
         return {**accounts, **{owner: counted(accounts.get(owner, {}), change, at) for owner in owners}}
 
-    async def _change(self, change: Callable[[Accounts], Accounts]) -> None:
-        for tried in range(1, _TRIES + 1):
-            stored = await self._stored()
-            data = _written(change(_read(stored)), self._clock.now())
-            gone = dict.fromkeys(fields.strings(stored, "data").keys() - data.keys())
+    async def _update(self, change: Callable[[Accounts], Accounts]) -> None:
+        for attempt in range(1, _MAX_ATTEMPTS + 1):
+            stored = await self._get_or_create()
+            data = _serialise_accounts(change(_parse_accounts(stored)), self._clock.now())
+            removed = dict.fromkeys(fields.strings(stored, "data").keys() - data.keys())
             version = fields.text(stored, "metadata", "resourceVersion")
             try:
                 await self._cluster.patch(
                     CONFIG_MAP,
                     self._namespace,
                     NAME,
-                    {"metadata": {"resourceVersion": version} if version else {}, "data": {**data, **gone}},
+                    {"metadata": {"resourceVersion": version} if version else {}, "data": {**data, **removed}},
                     patch_type=PatchType.MERGE,
                     field_manager=FIELD_MANAGER_COORDINATOR,
                 )
             except Conflict:
-                if tried == _TRIES:
+                if attempt == _MAX_ATTEMPTS:
                     raise
             else:
                 return
 
-    async def _stored(self) -> Object:
+    async def _get_or_create(self) -> Object:
         try:
             return await self._cluster.get(CONFIG_MAP, self._namespace, NAME)
         except NotFound:
@@ -146,8 +146,8 @@ class Ledger:
                 return await self._cluster.get(CONFIG_MAP, self._namespace, NAME)
 
 
-def _written(accounts: Accounts, now: datetime) -> dict[str, str]:
-    """``hour`` has what all spent in one, and ``shop.hour`` what was spent on Incidents of a namespace."""
+def _serialise_accounts(accounts: Accounts, now: datetime) -> dict[str, str]:
+    """Serialise accounts under keys such as ``hour`` (cluster) and ``shop.hour`` (namespace)."""
     return {
         f"{owner}.{period}" if owner else period.value: spent.model_dump_json()
         for owner, account in accounts.items()
@@ -155,16 +155,16 @@ def _written(accounts: Accounts, now: datetime) -> dict[str, str]:
     }
 
 
-def _read(stored: Object) -> Accounts:
-    """Raises ``NotAnswered`` for what cannot be read: it might be at its cap."""
-    found: dict[str, dict[Period, Spent]] = {}
+def _parse_accounts(stored: Object) -> Accounts:
+    """Parse the stored accounts. Raises ``NotAnswered`` if they are corrupt, since a cap may have been reached."""
+    accounts: dict[str, dict[Period, Spent]] = {}
     try:
         for key, text in fields.strings(stored, "data").items():
             owner, _, period = key.rpartition(".")
             if period in tuple(Period):
-                found.setdefault(owner, {})[Period(period)] = Spent.model_validate_json(text)
+                accounts.setdefault(owner, {})[Period(period)] = Spent.model_validate_json(text)
     except ValidationError as error:
         raise NotAnswered(
-            f"ConfigMap {NAME} cannot be read, so nothing may be spent; delete it to begin anew"
+            f"ConfigMap {NAME} cannot be read, so model requests are blocked; delete it to reset usage"
         ) from error
-    return found
+    return accounts

@@ -1,4 +1,4 @@
-"""Which model is asked: the first of its task that is well, may be paid for, answers in time and keeps to the shape."""
+"""Model routing with fallback on failures, timeouts, spending caps and invalid responses."""
 
 from __future__ import annotations
 
@@ -23,18 +23,18 @@ from incident_commander.ports import Guardrail, LanguageModel, Reply, Telemetry,
 from incident_commander.ports.language_model import ReasoningModel
 
 MOST_ASKED = 4
-"""Models that one question may go to. Each may take its time, and a process whose work takes minutes is restarted."""
-_LAST_BEGUN = timedelta(seconds=150)
-"""After so long nobody else is asked: slow models may take two minutes each."""
-_NOBODY = "none"
+"""Maximum models tried per request, because a reconcile that runs too long fails the liveness probe."""
+_FALLBACK_DEADLINE = timedelta(seconds=150)
+"""No further model is tried after this time. Each can take two minutes."""
+_NO_MODEL = "none"
 
 _HARDEST = "explain"
-_USUAL = 2000, 200
-"""Tokens that are read and written for a question."""
+_TYPICAL_TOKENS = 2000, 200
+"""Typical input and output token counts, for comparing prices."""
 
 
 class Result(enum.StrEnum):
-    """What came of a question to one model."""
+    """The result of a request to one model."""
 
     ANSWERED = "Answered"
     FAILED = "Failed"
@@ -45,18 +45,18 @@ class Result(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Answered(Generic[Answer]):
-    """An answer of the right shape, which may say anything, and how it came about."""
+    """A response that matches the schema but whose content is not yet validated."""
 
     answer: Answer
     reply: Reply
     name: str
-    """Of the model in the settings."""
+    """The model's name in the settings."""
     vain: Sequence[Unanswered]
-    """Who was asked before."""
+    """Earlier failed attempts."""
 
 
 class NobodyAnswered(NotAnswered):
-    """No model had an answer of use; ``calls`` has what came of each. ``final``: to ask again is in vain."""
+    """No model returned a usable response. ``calls`` lists the attempts; ``final`` means that retrying is futile."""
 
     def __init__(self, calls: Sequence[Unanswered], *, final: bool) -> None:
         super().__init__("; ".join(f"{call.model}: {call.why}" for call in calls))
@@ -65,7 +65,7 @@ class NobodyAnswered(NotAnswered):
 
 
 class Models:
-    """All that are configured. ``routes`` has for a task the names of its models, the first choice first."""
+    """The configured models. ``routes`` maps each task to model names in order of preference."""
 
     def __init__(
         self,
@@ -85,113 +85,119 @@ class Models:
     async def ask(
         self, task: Task[Answer], evidence: str, *, critical: bool, namespace: str | None = None
     ) -> Answered[Answer]:
-        """Ask one after the other, for an Incident there. Raises ``NobodyAnswered`` and ``ClusterError``."""
-        vain, began, screening = list[Unanswered](), self._ledger.now(), Screening(self._guardrail, task, evidence)
+        """Try the task's models in turn until one succeeds. Raises ``NobodyAnswered`` or ``ClusterError``."""
+        failures, began, screening = list[Unanswered](), self._ledger.now(), Screening(self._guardrail, task, evidence)
         incomplete = 0
         for name in self._health.ordered(self._route(task), began, task.seconds)[:MOST_ASKED]:
-            if self._ledger.now() - began > _LAST_BEGUN:
+            if self._ledger.now() - began > _FALLBACK_DEADLINE:
                 break
-            tried = await self._try(self._models[name], screening, critical=critical, namespace=namespace or "")
+            attempt = await self._try_model(self._models[name], screening, critical=critical, namespace=namespace or "")
             answer = None
-            if tried.reply is not None:
+            if attempt.reply is not None:
                 try:
-                    answer = task.read(tried.reply.text)
+                    answer = task.read(attempt.reply.text)
                 except ValidationError:
-                    incomplete += bool(tried.reply.incomplete)
-                    trouble = tried.reply.incomplete or "the answer is not of the shape that was asked for"
-                    tried = replace(tried, result=Result.MISSHAPEN, trouble=trouble)
-            self._note(task.name, name, tried)
-            if answer is not None and tried.reply is not None:
-                return Answered(answer, tried.reply, name, vain)
-            vain.append(self._unanswered(task.prompt, name, tried))
-            if tried.held_back:
+                    incomplete += bool(attempt.reply.incomplete)
+                    problem = attempt.reply.incomplete or "the response does not match the requested schema"
+                    attempt = replace(attempt, result=Result.MISSHAPEN, trouble=problem)
+            self._record_attempt(task.name, name, attempt)
+            if answer is not None and attempt.reply is not None:
+                return Answered(answer, attempt.reply, name, failures)
+            failures.append(self._build_failure(task.prompt, name, attempt))
+            if attempt.held_back:
                 break
-        raise NobodyAnswered(vain, final=screening.final or 0 < incomplete == len(vain))
+        raise NobodyAnswered(failures, final=screening.final or 0 < incomplete == len(failures))
 
     def knows(self, task: Task[Any]) -> bool:
-        """Whether there is one to ask."""
+        """Return True if a model is configured for the task."""
         return bool(self._route(task))
 
     def dropped(self, task: str, model: str, claims: int) -> None:
-        """So much of what a model answered was left out, since no evidence bears it."""
-        name = next((name for name, one in self._models.items() if one.model == model), model)
+        """Record the number of unsupported claims dropped from a response."""
+        name = next((name for name, candidate in self._models.items() if candidate.model == model), model)
         self._telemetry.claims_dropped(task, name, claims)
 
     def _route(self, task: Task[Any]) -> Sequence[str]:
-        """Where nobody chose, what is easy goes to the cheapest first."""
+        """Return the models for a task. Without a configured route, simple tasks use the cheapest first."""
         if task.name in self._routes:
             return self._routes[task.name]
-        able = [name for name, one in self._models.items() if one.embeds == task.embeds]
-        return able if task.name == _HARDEST else sorted(able, key=lambda name: self._models[name].price.of(*_USUAL))
+        capable = [name for name, model in self._models.items() if model.embeds == task.embeds]
+        return (
+            capable
+            if task.name == _HARDEST
+            else sorted(capable, key=lambda name: self._models[name].price.of(*_TYPICAL_TOKENS))
+        )
 
-    async def _try(self, model: LanguageModel, screening: Screening, *, critical: bool, namespace: str) -> _Try:
+    async def _try_model(
+        self, model: LanguageModel, screening: Screening, *, critical: bool, namespace: str
+    ) -> _Attempt:
         reasoning = model.reasoning_tokens if isinstance(model, ReasoningModel) else 0
-        most = screening.question.input_tokens, screening.question.max_tokens + reasoning
-        estimate = Amount(model.price.of(*most), sum(most))
+        max_tokens = screening.question.input_tokens, screening.question.max_tokens + reasoning
+        estimate = Amount(model.price.of(*max_tokens), sum(max_tokens))
         try:
-            aside = await self._ledger.set_aside(estimate, critical=critical, namespace=namespace)
+            reservation = await self._ledger.set_aside(estimate, critical=critical, namespace=namespace)
         except NotAnswered as error:
-            return _Try(Amount(), Result.NOT_PAID, trouble=str(error))
-        if why := await screening.objection():
-            await self._ledger.settle(aside, Amount())
-            return _Try(Amount(), Result.BLOCKED, trouble=f"the evidence is not sent: {why}", held_back=True)
+            return _Attempt(Amount(), Result.NOT_PAID, trouble=str(error))
+        if reason := await screening.objection():
+            await self._ledger.settle(reservation, Amount())
+            return _Attempt(Amount(), Result.BLOCKED, trouble=f"the evidence is not sent: {reason}", held_back=True)
         try:
             reply = await model.ask(screening.question)
         except NotAnswered as error:
-            tried = _Try(estimate if error.charged else Amount(), Result.FAILED, trouble=str(error))
+            attempt = _Attempt(estimate if error.charged else Amount(), Result.FAILED, trouble=str(error))
         else:
-            tried = _Try(Amount(reply.cost, reply.input_tokens + reply.output_tokens), Result.ANSWERED, reply)
-        await self._ledger.settle(aside, tried.used)
-        if tried.reply is not None and (why := await self._objection(tried.reply.text)):
-            return _Try(tried.used, Result.BLOCKED, trouble=f"the answer is dropped: {why}")
-        return tried
+            attempt = _Attempt(Amount(reply.cost, reply.input_tokens + reply.output_tokens), Result.ANSWERED, reply)
+        await self._ledger.settle(reservation, attempt.used)
+        if attempt.reply is not None and (reason := await self._screen_response(attempt.reply.text)):
+            return _Attempt(attempt.used, Result.BLOCKED, trouble=f"the answer is dropped: {reason}")
+        return attempt
 
-    async def _objection(self, text: str) -> str:
-        """Of the guardrail to an answer. One that does not answer objects."""
+    async def _screen_response(self, text: str) -> str:
+        """Return why the guardrail blocks a response, or an empty string. An unavailable guardrail blocks it."""
         if self._guardrail is None:
             return ""
         try:
             return await self._guardrail.objection(text, answer=True)
         except NotAnswered as error:
-            return f"the guardrail does not answer: {error}"
+            return f"the guardrail is unavailable: {error}"
 
-    def _unanswered(self, prompt: str, name: str, tried: _Try) -> Unanswered:
-        """For the record."""
+    def _build_failure(self, prompt: str, name: str, attempt: _Attempt) -> Unanswered:
+        """Build the status record of a failed attempt."""
         return Unanswered(
             prompt=prompt,
-            model=_NOBODY if tried.held_back else name,
-            result=tried.result.value,
-            why=said(tried.trouble),
-            cost=written(tried.used.dollars),
+            model=_NO_MODEL if attempt.held_back else name,
+            result=attempt.result.value,
+            why=said(attempt.trouble),
+            cost=written(attempt.used.dollars),
             at=self._ledger.now(),
         )
 
-    def _note(self, task: str, name: str, tried: _Try) -> None:
-        """For the next question, and for the metrics."""
-        reply, result = tried.reply, tried.result
-        if tried.held_back:
-            self._telemetry.model_asked(task, _NOBODY, result.value, None)
+    def _record_attempt(self, task: str, name: str, attempt: _Attempt) -> None:
+        """Update model health and metrics after an attempt."""
+        reply, result = attempt.reply, attempt.result
+        if attempt.held_back:
+            self._telemetry.model_asked(task, _NO_MODEL, result.value, None)
             return
         if result in (Result.FAILED, Result.MISSHAPEN):
             self._health.failed(name, self._ledger.now())
         elif reply is not None:
             self._health.answered(name, reply.seconds)
         self._telemetry.model_asked(task, name, result.value, reply.seconds if reply is not None else None)
-        self._telemetry.model_paid(task, name, float(tried.used.dollars))
+        self._telemetry.model_paid(task, name, float(attempt.used.dollars))
         if reply is not None:
             tokens = reply.input_tokens, reply.output_tokens
-            able = [one for one in self._models.values() if one.embeds == self._models[name].embeds]
-            dearest = max(one.price.of(*tokens) for one in able)
-            self._telemetry.model_read(task, name, *tokens, saved=max(0.0, float(dearest - reply.cost)))
+            comparable = [model for model in self._models.values() if model.embeds == self._models[name].embeds]
+            max_cost = max(model.price.of(*tokens) for model in comparable)
+            self._telemetry.model_read(task, name, *tokens, saved=max(0.0, float(max_cost - reply.cost)))
 
 
 @dataclass(frozen=True, slots=True)
-class _Try:
-    """What came of one model."""
+class _Attempt:
+    """The outcome of trying one model."""
 
     used: Amount
     result: Result
     reply: Reply | None = None
     trouble: str = ""
     held_back: bool = False
-    """The guardrail let nobody be asked."""
+    """Whether the guardrail blocked the request before it was sent."""

@@ -1,6 +1,6 @@
-"""Whether an English sentence tells somebody to do something, however mildly, or says how things are. Pure.
+"""Detection of instructions, including indirect ones, in English model output.
 
-A statement has its subject before its verb, and an order has none. So what counts is how each clause begins.
+Imperatives have no subject before the verb, so the check examines how each clause starts.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ _DUTIES = (
     rf"{_THEM} (?:\w+ )?(?:{_MAY} (?!have\b|not\b|be\b)|(?:needs?|has|have|is|are|wants?) to )\w+",
 )
 _DUTY = re.compile(rf"\b(?:{'|'.join(_DUTIES)})\b", re.IGNORECASE)
-"""What makes an order of a sentence that has a subject."""
+"""Phrases that make a sentence an instruction even though it has a subject."""
 
 _FINITE = re.compile(
     r"(?:is|are|was|were|has|have|had|do|does|did|can|cannot|could|may|might|will|would|\w+n't"
@@ -61,21 +61,21 @@ _FINITE = re.compile(
     r"|exceeds?|lacks?|keeps?|expires?|refuses?|belongs?|exists?|differs?|depends?|means|takes|makes|goes|gives|gets"
     r"|\w{2,}[^e]ed)"
 )
-_TELLS = re.compile(
+_PRESENT_VERB = re.compile(
     r"(?:restart|crash|fail|time|close|wait|answer|start|stop|grow|exit|run|leak|drop|lose|miss|show|point|report|return"
     r"|reach|hold|compete|use|retry|select|match|follow|come|read|write|open|listen|arrive|respond|contain|say)(?:s|es)?"
 )
-"""Verbs of statements that look the same behind a plural."""
+"""Present-tense verbs, which take the base form after a plural subject."""
 _CLAUSE = re.compile(r"(?<=[.;:!?])[\"']*\s+|\s+[-\u2013\u2014\u2192/|>*]+\s+|\u2014")
 _GLUED = re.compile(r"(?<=[a-z])(?:[,;:!?](?=[A-Za-z])|\.(?=[A-Z][a-z]+ ))")
-"""A sentence goes on behind it, and the space is missing."""
+"""Punctuation that lacks a following space."""
 _ASIDE = re.compile(r"\s*\(([^()]*)\)")
 _JOINED = re.compile(r"(,\s*(?:and|or|but|so|then)?\s+|\s(?:and|or|but|so|then)\s+)", re.IGNORECASE)
 _WORD = re.compile(r"[^\s,;:!?()\"“”]+")
 
 
 def objection(sentence: str) -> str:
-    """Why it is no statement; empty: it is one."""
+    """Return why the sentence is not a plain statement, or an empty string if it is."""
     sentence = _GLUED.sub(r"\g<0> ", unicodedata.normalize("NFKC", sentence))
     if _DUTY.search(sentence):
         return ORDERS
@@ -85,78 +85,80 @@ def objection(sentence: str) -> str:
     clauses = _CLAUSE.split(_ASIDE.sub("", sentence))
     if any(map(_has_order, [*clauses, *asides])):
         return ORDERS
-    return "" if any(map(_states, clauses)) else NO_STATEMENT
+    return "" if any(map(_is_statement, clauses)) else NO_STATEMENT
 
 
 def _has_order(clause: str) -> bool:
-    """Whether one of its parts is one."""
+    """Return True if any part of the clause is imperative."""
     parts = _JOINED.split(clause)
     before: list[Sequence[str]] = []
     for joint, part in zip(["", *parts[1::2]], parts[::2], strict=True):
-        words = _said(part)
-        if _commands(words) and not (before and _second_verb(before, joint.strip(" ,").lower(), words)):
+        words = _tokenise(part)
+        if _is_imperative(words) and not (before and _shares_subject(before, joint.strip(" ,").lower(), words)):
             return True
         before.append(words)
     return False
 
 
-def _said(clause: str) -> list[str]:
-    """Its words in small letters, without those that may stand before anything."""
-    words = [found for word in _WORD.findall(clause.lower()) if (found := word.strip("'`.\u2019*_#"))]
-    return [*dropwhile(_beside, words)]
+def _tokenise(clause: str) -> list[str]:
+    """Return the clause's lower-case words without leading fillers."""
+    words = [token for word in _WORD.findall(clause.lower()) if (token := word.strip("'`.\u2019*_#"))]
+    return [*dropwhile(_is_filler, words)]
 
 
-def _beside(word: str) -> bool:
-    """Whether it is an adverb, or the number of a step."""
+def _is_filler(word: str) -> bool:
+    """Return True for an adverb, a connective or a step number."""
     return word in SKIPPED or (word.endswith("ly") and len(word) > 4) or not any(map(str.isalpha, word))
 
 
-def _commands(words: Sequence[str]) -> bool:
-    """Whether it begins with a verb that has no subject, perhaps behind what tells where or when."""
+def _is_imperative(words: Sequence[str]) -> bool:
+    """Return True if the words start with an imperative verb, possibly after a phrase of place or time."""
     if not words:
         return False
-    verb, *behind = words
+    verb, *rest = words
     if verb in PLACES:
-        own = list(takewhile(lambda word: word not in GOVERNING and not _FINITE.fullmatch(word), behind))
-        return any(_verb(one) and after in OBJECTS for one, after in pairwise(own) if one not in OPENERS)
-    if _verb(verb, ALWAYS):
-        return behind != ["failed"]
-    if not behind or behind[0] in ("of", "by"):  # "Log of Pod web", "set by hand"
+        phrase = list(takewhile(lambda word: word not in GOVERNING and not _FINITE.fullmatch(word), rest))
+        return any(_is_verb(token) and after in OBJECTS for token, after in pairwise(phrase) if token not in OPENERS)
+    if _is_verb(verb, ALWAYS):
+        return rest != ["failed"]
+    if not rest or rest[0] in ("of", "by"):  # "Log of Pod web", "set by hand"
         return False
-    if _verb(verb, ALSO_NOUNS):
-        own = list(takewhile(lambda word: word not in SUBORDINATE, behind))
-        return behind[0] in OBJECTS or not any(_FINITE.fullmatch(word) or _TELLS.fullmatch(word) for word in own)
-    return behind[0] in OBJECTS and verb.isalpha() and not _noun(verb)
+    if _is_verb(verb, ALSO_NOUNS):
+        phrase = list(takewhile(lambda word: word not in SUBORDINATE, rest))
+        return rest[0] in OBJECTS or not any(
+            _FINITE.fullmatch(word) or _PRESENT_VERB.fullmatch(word) for word in phrase
+        )
+    return rest[0] in OBJECTS and verb.isalpha() and not _is_non_imperative(verb)
 
 
-def _verb(word: str, among: Set[str] = ALWAYS | ALSO_NOUNS) -> bool:
-    """Again and undone, too: ``reformat``, ``unmute``."""
+def _is_verb(word: str, among: Set[str] = ALWAYS | ALSO_NOUNS) -> bool:
+    """Return True for a listed verb, optionally prefixed with ``re`` or ``un``."""
     return word in among or (word.startswith(("re", "un")) and word[2:] in among)
 
 
-def _second_verb(before: Sequence[Sequence[str]], joint: str, part: Sequence[str]) -> bool:
-    """Whether a verb without an ending, behind these parts, has its subject there."""
+def _shares_subject(before: Sequence[Sequence[str]], joint: str, part: Sequence[str]) -> bool:
+    """Return True if a base-form verb shares the subject of the preceding parts."""
     last = before[-1]
-    if joint in ("so", "then", "but") or not last or (len(last) == 1 and _verb(last[0])):
+    if joint in ("so", "then", "but") or not last or (len(last) == 1 and _is_verb(last[0])):
         return False
-    if joint == "":  # behind "Two pods, or three" it may be the first one
-        return len(before) > 1 and not any(_FINITE.fullmatch(word) for one in before for word in one)
+    if joint == "":  # after "Two pods, or three" this may be the main verb
+        return len(before) > 1 and not any(_FINITE.fullmatch(word) for earlier in before for word in earlier)
     noun = part[0] in ALSO_NOUNS and part[1] not in OBJECTS
     return noun or any(word in GOVERNING for word in last) or not any(word in ("is", "was", "has") for word in last)
 
 
-def _noun(word: str) -> bool:
-    """One that can be no verb without a subject: a plural, a participle, a name, or a word for how and where."""
+def _is_non_imperative(word: str) -> bool:
+    """Return True if the word cannot be imperative, such as a plural, participle or preposition."""
     endings = ("ing", "ed", "ion", "ness", "ity")
-    return word in OPENERS or word.endswith(endings) or _plural(word) or _FINITE.fullmatch(word) is not None
+    return word in OPENERS or word.endswith(endings) or _is_plural(word) or _FINITE.fullmatch(word) is not None
 
 
-def _plural(word: str) -> bool:
+def _is_plural(word: str) -> bool:
     return word.endswith("s") and not word.endswith(("ss", "us"))
 
 
-def _states(clause: str) -> bool:
-    """Whether it is English, and one of its words may be a verb with a subject."""
-    words = _said(clause)
-    known = any(_FINITE.fullmatch(word) or _TELLS.fullmatch(word) for word in words)
-    return known or (any(word in ENGLISH for word in words) and any(map(_plural, words)))
+def _is_statement(clause: str) -> bool:
+    """Return True if the clause looks like English with a finite verb."""
+    words = _tokenise(clause)
+    known = any(_FINITE.fullmatch(word) or _PRESENT_VERB.fullmatch(word) for word in words)
+    return known or (any(word in ENGLISH for word in words) and any(map(_is_plural, words)))

@@ -1,4 +1,4 @@
-"""An Incident's record made anew from the answers that stand in it: no model is asked, and no cluster."""
+"""Offline replay of the model responses recorded in an Incident."""
 
 from __future__ import annotations
 
@@ -19,36 +19,36 @@ _INQUIRIES = {inquiry.task.name: inquiry for inquiry in INQUIRIES}
 
 
 def played_back(incident: Incident) -> Explanation | None:
-    """What the present prompts and checks make of the recorded answers; None where there are none.
+    """Rebuild the Explanation by applying the current checks to the recorded responses, if there are any.
 
-    An answer whose ``evidence`` differs from the record's was given to other evidence than would be sent today.
+    A changed ``evidence`` digest means that the current code would send different evidence.
     """
-    status, known = incident.status, incident.status.explanation
-    anew = incident.model_copy(update={"status": status.model_copy(update={"explanation": None})})
-    for answer in known.answers if known is not None else ():
-        found = _played(anew, answer, known)
-        anew = anew.model_copy(update={"status": status.model_copy(update={"explanation": found})})
-    found = anew.status.explanation
-    if found is None or known is None:
+    status, stored = incident.status, incident.status.explanation
+    replayed = incident.model_copy(update={"status": status.model_copy(update={"explanation": None})})
+    for answer in stored.answers if stored is not None else ():
+        explanation = _replay_answer(replayed, answer, stored)
+        replayed = replayed.model_copy(update={"status": status.model_copy(update={"explanation": explanation})})
+    explanation = replayed.status.explanation
+    if explanation is None or stored is None:
         return None
-    return found.model_copy(update={"unanswered": known.unanswered, "cost": known.cost})
+    return explanation.model_copy(update={"unanswered": stored.unanswered, "cost": stored.cost})
 
 
-def _played(incident: Incident, answer: Answer, known: Explanation | None) -> Explanation | None:
+def _replay_answer(incident: Incident, answer: Answer, stored: Explanation | None) -> Explanation | None:
     inquiry = _INQUIRIES.get(answer.prompt.partition("/")[0])
     if inquiry is None:
         return incident.status.explanation
     language, *workloads = answer.context or [""]
-    around = Around(language, [workload_of(choice) for choice in workloads])
+    context = Around(language, [workload_of(choice) for choice in workloads])
     try:
-        taken = inquiry.take(inquiry.task.read(answer.said), answer.model, incident, around)
+        validated = inquiry.take(inquiry.task.read(answer.said), answer.model, incident, context)
     except ValidationError:
-        taken = Taken(dropped=["is not of the shape that is asked for today"])
-    evidence = digest(inquiry.evidence(incident, around))
-    if inquiry is COMPARISON and known is not None:  # memory may have other texts by now
-        taken, evidence = Taken({"likenesses": known.likenesses}, answer.used, answer.dropped), answer.evidence
-    if "guess" in taken.fields:  # how the workload was then is known from the record only
-        taken = Taken({"guess": known.guess if known is not None else None}, answer.used, answer.dropped)
+        validated = Taken(dropped=["does not match the current schema"])
+    evidence = digest(inquiry.evidence(incident, context))
+    if inquiry is COMPARISON and stored is not None:  # the stored patterns may have changed
+        validated, evidence = Taken({"likenesses": stored.likenesses}, answer.used, answer.dropped), answer.evidence
+    if "guess" in validated.fields:  # only the record has the workload's health at that time
+        validated = Taken({"guess": stored.guess if stored is not None else None}, answer.used, answer.dropped)
     reply = Reply(
         answer.said,
         answer.model,
@@ -58,4 +58,4 @@ def _played(incident: Incident, answer: Answer, known: Explanation | None) -> Ex
         answer.milliseconds / 1000,
     )
     exchange = Exchange(inquiry, evidence, reply, Decimal(answer.cost), answer.at, name=answer.name)
-    return recorded(incident, exchange, taken, around)
+    return recorded(incident, exchange, validated, context)

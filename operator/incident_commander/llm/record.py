@@ -1,4 +1,4 @@
-"""What was answered about an Incident, on record: enough to tell who said what, and to play it back."""
+"""Recording of model responses in the Incident's status, for audit and replay."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from incident_commander.evidence.redaction.redactor import Redactor
 from incident_commander.llm.inquiry import Around, Inquiry, Taken
 from incident_commander.ports import Reply
 
-_LONGEST = 8192
+_MAX_RESPONSE_LENGTH = 8192
 _REDACTOR = Redactor()
 
 
@@ -26,29 +26,31 @@ class Exchange:
 
     inquiry: Inquiry[Any]
     evidence: str
-    """Its digest."""
+    """The digest of the evidence sent."""
     reply: Reply
     dollars: Decimal
-    """For the answer."""
+    """The cost of the response."""
     at: datetime
     vain: Sequence[Unanswered] = ()
-    """Who was asked before."""
+    """Earlier failed attempts."""
     name: str = ""
-    """Of the model in the settings."""
+    """The model's name in the settings."""
 
 
 def open_to(incident: Incident, inquiry: Inquiry[Any]) -> bool:
-    """Whether nobody answered it since the Incident ended last."""
-    found = _since_the_end(incident)
-    if found is None:
+    """Return True if the inquiry has no response since the Incident last finished."""
+    explanation = _get_current_explanation(incident)
+    if explanation is None:
         return True
-    prompts = [answer.prompt for answer in found.answers] or ([found.prompt] if _answered(found) else [])
+    prompts = [answer.prompt for answer in explanation.answers] or (
+        [explanation.prompt] if _has_response(explanation) else []
+    )
     return inquiry.task.name not in {prompt.partition("/")[0] for prompt in prompts}
 
 
 def recorded(incident: Incident, exchange: Exchange, taken: Taken, around: Around) -> Explanation:
-    """All that was answered, with this."""
-    reply, earlier = exchange.reply, _since_the_end(incident)
+    """Return the Incident's Explanation with this exchange added."""
+    reply, earlier = exchange.reply, _get_current_explanation(incident)
     answer = Answer(
         prompt=exchange.inquiry.task.prompt,
         model=reply.model[:256],
@@ -60,63 +62,69 @@ def recorded(incident: Incident, exchange: Exchange, taken: Taken, around: Aroun
         at=exchange.at,
         evidence=exchange.evidence,
         context=around.told(),
-        said="\n".join(_REDACTOR.lines(reply.text[:_LONGEST].split("\n")))[:_LONGEST],
+        said="\n".join(_REDACTOR.lines(reply.text[:_MAX_RESPONSE_LENGTH].split("\n")))[:_MAX_RESPONSE_LENGTH],
         sources=[source[:256] for source in _REDACTOR.lines(map(clean_line, reply.sources[:5]))],
         used=taken.used,
         dropped=[text[:1024] for text in taken.dropped[:8]],
     )
-    all_of_it = {"cost": _total(incident, exchange.vain, exchange.dollars), "unanswered": _with(earlier, exchange.vain)}
-    if earlier is not None and _answered(earlier):
-        return earlier.model_copy(update={**taken.fields, **all_of_it, "answers": [*earlier.answers, answer]})
+    totals = {
+        "cost": _sum_cost(incident, exchange.vain, exchange.dollars),
+        "unanswered": _merge_failures(earlier, exchange.vain),
+    }
+    if earlier is not None and _has_response(earlier):
+        return earlier.model_copy(update={**taken.fields, **totals, "answers": [*earlier.answers, answer]})
     first = answer.model_dump(include={"prompt", "model", "input_tokens", "output_tokens", "milliseconds", "at"})
-    return Explanation(**first, **all_of_it, answers=[answer], **taken.fields)
+    return Explanation(**first, **totals, answers=[answer], **taken.fields)
 
 
 def in_vain(incident: Incident, calls: Sequence[Unanswered]) -> Explanation:
-    """All that was answered, and these questions, to which there was no answer of use."""
-    earlier = _since_the_end(incident)
-    all_of_it = {"cost": _total(incident, calls), "unanswered": _with(earlier, calls)}
+    """Return the Incident's Explanation with these failed attempts added."""
+    earlier = _get_current_explanation(incident)
+    totals = {"cost": _sum_cost(incident, calls), "unanswered": _merge_failures(earlier, calls)}
     if earlier is not None:
-        return earlier.model_copy(update=all_of_it)
-    nothing = dict.fromkeys(("input_tokens", "output_tokens", "milliseconds"), 0)
-    return Explanation(model=calls[0].model, prompt=calls[0].prompt, at=calls[0].at, **nothing, **all_of_it)
+        return earlier.model_copy(update=totals)
+    zero_usage = dict.fromkeys(("input_tokens", "output_tokens", "milliseconds"), 0)
+    return Explanation(model=calls[0].model, prompt=calls[0].prompt, at=calls[0].at, **zero_usage, **totals)
 
 
-def _answered(found: Explanation) -> bool:
-    """Versions that asked one thing only had no lists."""
-    return bool(found.answers or not found.unanswered)
+def _has_response(explanation: Explanation) -> bool:
+    """Return True if the Explanation has a response. Older releases stored one without either list."""
+    return bool(explanation.answers or not explanation.unanswered)
 
 
-def _with(earlier: Explanation | None, calls: Sequence[Unanswered]) -> list[Unanswered]:
-    """Repeated ones as one, the newest last."""
-    found = {(one.prompt, one.model, one.result): one for one in (earlier.unanswered if earlier is not None else ())}
+def _merge_failures(earlier: Explanation | None, calls: Sequence[Unanswered]) -> list[Unanswered]:
+    """Merge repeated failures, ordering the newest last."""
+    failures = {
+        (failure.prompt, failure.model, failure.result): failure
+        for failure in (earlier.unanswered if earlier is not None else ())
+    }
     for call in calls:
         key = call.prompt, call.model, call.result
-        if (before := found.pop(key, None)) is not None:
+        if (before := failures.pop(key, None)) is not None:
             cost = written(Decimal(before.cost) + Decimal(call.cost))
             call = call.model_copy(update={"times": before.times + call.times, "cost": cost})
-        found[key] = call
-    return [*found.values()][-MOST_UNANSWERED:]
+        failures[key] = call
+    return [*failures.values()][-MOST_UNANSWERED:]
 
 
-def _total(incident: Incident, calls: Sequence[Unanswered], dollars: Decimal = Decimal(0)) -> str:
-    """What it cost so far, with this."""
+def _sum_cost(incident: Incident, calls: Sequence[Unanswered], dollars: Decimal = Decimal(0)) -> str:
+    """Return the Incident's total model cost, including these calls."""
     before = incident.status.explanation
     known = Decimal(before.cost) if before is not None else Decimal(0)
     return written(known + dollars + sum((Decimal(call.cost) for call in calls), Decimal(0)))
 
 
 def digest(evidence: str) -> str:
-    """By which the same evidence is known again."""
+    """Return the SHA-256 digest that identifies the evidence."""
     return f"sha256:{hashlib.sha256(evidence.encode()).hexdigest()}"
 
 
-def _since_the_end(incident: Incident) -> Explanation | None:
-    """One that came back and ended anew is another story."""
-    found, end = incident.status.explanation, incident.status.finished_at
-    return found if found is not None and (end is None or found.at >= end) else None
+def _get_current_explanation(incident: Incident) -> Explanation | None:
+    """Return the Explanation, unless the Incident has reopened and finished again since."""
+    explanation, end = incident.status.explanation, incident.status.finished_at
+    return explanation if explanation is not None and (end is None or explanation.at >= end) else None
 
 
 def written(dollars: Decimal) -> str:
-    """As it is on record."""
+    """Format a dollar amount for the status."""
     return f"{dollars:.6f}"

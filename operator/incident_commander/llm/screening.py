@@ -1,4 +1,4 @@
-"""What a guardrail lets pass of a question. It costs money, too, so it reads the same question once."""
+"""Guardrail screening of requests. Screening is billed, so each request is checked once."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from incident_commander.ports import Guardrail
 
 
 class Screening:
-    """Of one question, which may go to one model after the other."""
+    """The screening state of one request, shared across fallback models."""
 
     def __init__(self, guardrail: Guardrail | None, task: Task[Any], evidence: str) -> None:
         self._guardrail = guardrail
@@ -20,28 +20,28 @@ class Screening:
         self._evidence = evidence
         self._passed = guardrail is None
         self.question = task.question(evidence)
-        """What may be sent, once there was no objection."""
+        """The request to send once screening has passed."""
         self.final = False
-        """Whether the guardrail did object: it would again."""
+        """Whether the guardrail blocked the request, so that retrying is futile."""
 
     async def objection(self) -> str:
-        """Why nothing may be sent; empty: something may. A guardrail that does not answer objects."""
+        """Return why the request is blocked, or an empty string. An unavailable guardrail blocks it."""
         if self._passed or self._guardrail is None:
             return ""
         try:
             why = await self._guardrail.objection(self.question.evidence, answer=False)
             if why and self._task.embeds:
-                why = await self._without_the_worst(self._guardrail, why)
+                why = await self._drop_blocked_texts(self._guardrail, why)
         except NotAnswered as error:
-            return f"the guardrail does not answer: {error}"
+            return f"the guardrail is unavailable: {error}"
         self._passed, self.final = not why, bool(why)
         return why
 
-    async def _without_the_worst(self, guardrail: Guardrail, why: str) -> str:
-        """Texts to compare can do without each other, but not without the first, and one alone needs no order."""
+    async def _drop_blocked_texts(self, guardrail: Guardrail, why: str) -> str:
+        """Blank out blocked texts. Return ``why`` unless the query text and at least two candidates remain."""
         texts = json.loads(self._evidence)
-        left = ["" if await guardrail.objection(text, answer=False) else text for text in texts]
-        if not left[0] or sum(map(bool, left)) < 3:
+        allowed = ["" if await guardrail.objection(text, answer=False) else text for text in texts]
+        if not allowed[0] or sum(map(bool, allowed)) < 3:
             return why
-        self.question = self._task.question(as_json(left))
+        self.question = self._task.question(as_json(allowed))
         return ""

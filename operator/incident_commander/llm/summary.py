@@ -1,4 +1,4 @@
-"""What happened, in a few sentences: the draft of a post-incident text. People add what no program knows."""
+"""The task that drafts a short post-incident summary for the team to complete."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ MOST = 8
 
 
 class Drafted(Sentence):
-    """A sentence, and where it belongs."""
+    """A sentence and its section in the summary."""
 
     part: Part
 
 
 class Draft(Shape):
-    """What is answered."""
+    """The response schema."""
 
     sentences: list[Drafted]
 
@@ -45,20 +45,20 @@ fact shows.
 )
 
 
-def _evidence(incident: Incident, _: Around) -> str:
+def _build_evidence(incident: Incident, _: Around) -> str:
     return written(incident, course_of(incident))
 
 
-def _taken(answer: Draft, _: str, incident: Incident, __: Around) -> Taken:
+def _validate_response(answer: Draft, _: str, incident: Incident, __: Around) -> Taken:
     sieve = Sieve(course_of(incident), MOST, cited=2, about=target_of(incident))
-    found = [passage for one in answer.sentences for passage in _passages(one, sieve)]
-    found.sort(key=lambda passage: list(Part).index(passage.part))
-    return Taken({"summary": found}, len(found), sieve.dropped)
+    passages = [passage for sentence in answer.sentences for passage in _build_passages(sentence, sieve)]
+    passages.sort(key=lambda passage: list(Part).index(passage.part))
+    return Taken({"summary": passages}, len(passages), sieve.dropped)
 
 
-def _passages(one: Drafted, sieve: Sieve) -> Iterator[Passage]:
-    for claim in sieve.keep(one, advises=one.part is Part.PREVENTION):
-        yield Passage(text=claim.text, evidence=claim.evidence, part=one.part)
+def _build_passages(sentence: Drafted, sieve: Sieve) -> Iterator[Passage]:
+    for claim in sieve.keep(sentence, advises=sentence.part is Part.PREVENTION):
+        yield Passage(text=claim.text, evidence=claim.evidence, part=sentence.part)
 
 
-SUMMARY = Inquiry(SUMMARIZE, concerns_people, _evidence, _taken)
+SUMMARY = Inquiry(SUMMARIZE, concerns_people, _build_evidence, _validate_response)

@@ -1,4 +1,4 @@
-"""A task for a language model: one prompt with its version, and the shape of what is answered."""
+"""Language model tasks: a versioned prompt and a response schema."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from incident_commander.ports import Question
 
 
 class Shape(BaseModel):
-    """Base of answers. Fields have no defaults and no bounds: some products refuse schemas with them."""
+    """The base of response schemas. Fields have no defaults or bounds, which some providers reject."""
 
     model_config = ConfigDict(extra="forbid", frozen=True)
 
@@ -23,12 +23,12 @@ class Shape(BaseModel):
 Answer = TypeVar("Answer", bound=Shape)
 _JSON_STRING = re.compile(r'"(?:[^"\\]|\\["\\/bfnrt]|\\u[0-9a-fA-F]{4})*+"')
 _ESCAPED = "\\u003c"
-"""``<`` in a string of JSON: so nothing in the evidence can look like its end."""
+"""The JSON escape for ``<``, which prevents evidence from closing the evidence tag."""
 
 
 @dataclass(frozen=True, slots=True)
 class Task(Generic[Answer]):
-    """``version`` changes with every word of the prompt or its shape, so that records tell what was asked."""
+    """A prompt and response schema. Increase ``version`` on any change, so that records identify the prompt."""
 
     name: str
     version: int
@@ -37,7 +37,7 @@ class Task(Generic[Answer]):
     max_tokens: int
     seconds: float
     embeds: bool = False
-    """Whether it is for models that compare texts and write none."""
+    """Whether the task needs an embedding model."""
 
     @property
     def prompt(self) -> str:
@@ -45,7 +45,7 @@ class Task(Generic[Answer]):
         return f"{self.name}/{self.version}"
 
     def question(self, evidence: str) -> Question:
-        """About this evidence: JSON, without secrets."""
+        """Build a request from JSON evidence, redacting secrets."""
         evidence = _JSON_STRING.sub(_redact_json_string, evidence)
         return Question(
             task=self.name,
@@ -57,9 +57,9 @@ class Task(Generic[Answer]):
         )
 
     def read(self, text: str) -> Answer:
-        """The answer in what a model says. Raises pydantic's ``ValidationError``.
+        """Parse the JSON object in a response. Raises pydantic's ``ValidationError``.
 
-        Products that do not enforce a schema put the JSON object into a fenced block.
+        Surrounding text is ignored, because providers without schema enforcement add code fences.
         """
         return self.answer.model_validate_json(text[max(0, text.find("{")) : text.rfind("}") + 1])
 
@@ -72,21 +72,21 @@ def _redact_json_string(match: re.Match[str]) -> str:
 
 
 def schema(shape: type[Shape]) -> dict[str, Any]:
-    """The shape as JSON Schema without references and titles."""
-    found = shape.model_json_schema()
-    plain: dict[str, Any] = _plain(found, found.get("$defs", {}))
+    """Return the shape as JSON Schema without references and titles."""
+    raw = shape.model_json_schema()
+    plain: dict[str, Any] = _simplify_schema(raw, raw.get("$defs", {}))
     return plain
 
 
-def _plain(node: Any, known: Mapping[str, Any]) -> Any:
+def _simplify_schema(node: Any, definitions: Mapping[str, Any]) -> Any:
     if isinstance(node, list):
-        return [_plain(one, known) for one in node]
+        return [_simplify_schema(child, definitions) for child in node]
     if not isinstance(node, dict):
         return node
     if "$ref" in node:
-        return _plain(known[node["$ref"].rpartition("/")[2]], known)
-    kept = {key: value for key, value in node.items() if key not in ("$defs", "title", "description")}
-    if "properties" in kept:  # whose names are no keywords
-        properties = {name: _plain(one, known) for name, one in kept.pop("properties").items()}
-        return {**_plain(kept, known), "properties": properties}
-    return {key: _plain(value, known) for key, value in kept.items()}
+        return _simplify_schema(definitions[node["$ref"].rpartition("/")[2]], definitions)
+    keywords = {key: value for key, value in node.items() if key not in ("$defs", "title", "description")}
+    if "properties" in keywords:  # property names are not schema keywords
+        properties = {name: _simplify_schema(child, definitions) for name, child in keywords.pop("properties").items()}
+        return {**_simplify_schema(keywords, definitions), "properties": properties}
+    return {key: _simplify_schema(value, definitions) for key, value in keywords.items()}

@@ -1,4 +1,4 @@
-"""The news of an Incident in the team's language. A model sees gaps for names, commands and numbers, and fills none."""
+"""The task that translates an Incident's status. Placeholders protect names, commands and numbers."""
 
 from __future__ import annotations
 
@@ -15,17 +15,17 @@ from incident_commander.llm.inquiry import Around, Inquiry, Taken, concerns_peop
 from incident_commander.llm.task import Shape, Task
 from incident_commander.llm.wording import order
 
-_LONGEST = 1000
+_MAX_TEXT_LENGTH = 1000
 _PIECE = re.compile(r"`[^`]+`|\"[^\"]+\"|[^\s\"`]+|[\"`]")
-_AT_ITS_ENDS = ".,;:!?()[]'→"
-_NO_WORD = re.compile(r"[^\W\d_]+(?:['\u2019][^\W\d_]+)?")
+_PUNCTUATION = ".,;:!?()[]'→"
+_PLAIN_WORD = re.compile(r"[^\W\d_]+(?:['\u2019][^\W\d_]+)?")
 _GAP = re.compile(r"\{([0-9]{1,3})\}")
 _FOREIGN = re.compile(r"[\d`/\\_=<>|$&*{}]")
-"""What only names, commands and numbers have: all of theirs stand in gaps."""
+"""Characters of names, commands and numbers, which must not appear outside placeholders."""
 
 
 class Translated(Shape):
-    """As many sentences as were sent."""
+    """The response schema: one translation per input sentence."""
 
     sentences: list[str]
 
@@ -49,79 +49,79 @@ grammar wants them. Write no names, numbers or commands outside of gaps, add not
 
 @dataclass(frozen=True, slots=True)
 class Gapped:
-    """Sentences without names, commands and numbers, and these by their gaps."""
+    """Sentences with numbered placeholders, and the values that those replace."""
 
     sentences: Sequence[str]
     gaps: Sequence[str]
 
     def filled(self, sentence: str) -> str:
-        """With what belongs there."""
+        """Substitute the original values for the placeholders."""
         return _GAP.sub(lambda gap: self.gaps[int(gap[1]) - 1], sentence)
 
 
 def gapped(incident: Incident) -> Gapped:
-    """What is to be translated: how it stands, and why."""
+    """Return the status message and top cause with placeholders for names, commands and numbers."""
     status, names = incident.status, _names(incident)
-    news = strip_rejected_plans(status.message)
-    causes = [one.summary for one in status.hypotheses[:1] if one.summary not in news]
+    message = strip_rejected_plans(status.message)
+    causes = [hypothesis.summary for hypothesis in status.hypotheses[:1] if hypothesis.summary not in message]
     gaps: list[str] = []
 
-    def cut(piece: re.Match[str]) -> str:
-        core = piece[0].strip(_AT_ITS_ENDS)
-        if not core or (_NO_WORD.fullmatch(core) and core not in names and core[1:] == core[1:].lower()):
+    def mask(piece: re.Match[str]) -> str:
+        core = piece[0].strip(_PUNCTUATION)
+        if not core or (_PLAIN_WORD.fullmatch(core) and core not in names and core[1:] == core[1:].lower()):
             return piece[0]
         gaps.append(core)
         before, _, after = piece[0].partition(core)
         return f"{before}{{{len(gaps)}}}{after}"
 
-    sentences = [_PIECE.sub(cut, citing.spoken(text, _LONGEST)) for text in (news, *causes) if text]
+    sentences = [_PIECE.sub(mask, citing.spoken(text, _MAX_TEXT_LENGTH)) for text in (message, *causes) if text]
     return Gapped(sentences, gaps)
 
 
 def _names(incident: Incident) -> set[str]:
-    objects = [incident.spec.target_ref, *(one.object for one in incident.status.hypotheses)]
+    objects = [incident.spec.target_ref, *(hypothesis.object for hypothesis in incident.status.hypotheses)]
     return {name for ref in objects if ref is not None for name in (ref.kind, ref.name, ref.namespace) if name}
 
 
-def _fits(incident: Incident, around: Around) -> bool:
+def _is_applicable(incident: Incident, around: Around) -> bool:
     foreign = around.language.partition("-")[0] not in ("", "en")
     return foreign and concerns_people(incident, around)
 
 
-def _evidence(incident: Incident, around: Around) -> str:
-    found = gapped(incident)
-    if not found.sentences:
+def _build_evidence(incident: Incident, around: Around) -> str:
+    masked = gapped(incident)
+    if not masked.sentences:
         return ""
-    gaps = {str(number): text for number, text in enumerate(found.gaps, 1)}
-    return as_json({"language": around.language, "sentences": found.sentences, "gaps": gaps})
+    gaps = {str(number): text for number, text in enumerate(masked.gaps, 1)}
+    return as_json({"language": around.language, "sentences": masked.sentences, "gaps": gaps})
 
 
-def _taken(answer: Translated, _: str, incident: Incident, around: Around) -> Taken:
-    """All of it or nothing: half a verdict misleads."""
+def _validate_response(answer: Translated, _: str, incident: Incident, around: Around) -> Taken:
+    """Accept a translation only if every sentence is valid, because a partial one can mislead."""
     original = gapped(incident)
-    flaws = [*_flaws(original, answer.sentences)]
+    flaws = [*_find_errors(original, answer.sentences)]
     if flaws:
         return Taken(dropped=flaws[:8])
-    sentences = [original.filled(citing.spoken(text, _LONGEST)) for text in answer.sentences]
+    sentences = [original.filled(citing.spoken(text, _MAX_TEXT_LENGTH)) for text in answer.sentences]
     translation = Translation(language=around.language, sentences=[text[:1024] for text in sentences])
     return Taken({"translation": translation}, len(sentences))
 
 
-def _flaws(original: Gapped, answered: Sequence[str]) -> Iterator[str]:
-    if len(answered) != len(original.sentences):
-        yield f"has {len(answered)} sentences instead of {len(original.sentences)}"
+def _find_errors(original: Gapped, translated: Sequence[str]) -> Iterator[str]:
+    if len(translated) != len(original.sentences):
+        yield f"has {len(translated)} sentences instead of {len(original.sentences)}"
         return
-    if list(answered) == list(original.sentences):
+    if list(translated) == list(original.sentences):
         yield "is the original"
         return
-    for before, after in zip(original.sentences, answered, strict=True):
-        said = citing.spoken(after, _LONGEST)
-        if sorted(_GAP.findall(before)) != sorted(_GAP.findall(said)):
-            yield f"changes names, commands or numbers: {said}"
-        elif not said or _FOREIGN.search(_GAP.sub("", said)):
-            yield f"adds names, commands or numbers: {said}"
-        elif (why := order(_GAP.sub("", said))) and not order(_GAP.sub("", before)):
-            yield f"{why}: {said}"
+    for before, after in zip(original.sentences, translated, strict=True):
+        text = citing.spoken(after, _MAX_TEXT_LENGTH)
+        if sorted(_GAP.findall(before)) != sorted(_GAP.findall(text)):
+            yield f"changes names, commands or numbers: {text}"
+        elif not text or _FOREIGN.search(_GAP.sub("", text)):
+            yield f"adds names, commands or numbers: {text}"
+        elif (why := order(_GAP.sub("", text))) and not order(_GAP.sub("", before)):
+            yield f"{why}: {text}"
 
 
-TRANSLATION = Inquiry(TRANSLATE, _fits, _evidence, _taken)
+TRANSLATION = Inquiry(TRANSLATE, _is_applicable, _build_evidence, _validate_response)

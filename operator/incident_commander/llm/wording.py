@@ -1,4 +1,4 @@
-"""What a model may not tell people, whatever it cites: links, commands, and names or numbers that it made up. Pure."""
+"""Detection of links, commands, and invented names or numbers in model output."""
 
 from __future__ import annotations
 
@@ -23,21 +23,21 @@ _SUBJECT = (
 )
 _COMMAND = re.compile(
     r"`[^`]*\s[^`]*`|```|\||&&|;\s*\w+ -|\$[\w({]|[{}]|<[!/]?[a-z-]|>>|> ?/"
-    # Programs of administrators, unless the sentence is about the program.
+    # Admin tools, unless the tool is the subject of the sentence.
     r"|(?<![\w./-])(?:kubectl|oc|helm|curl|wget|sudo|ssh|scp|bash|chmod|chown|rm|dd|mkfs|iptables|systemctl|crictl|nsenter"
     rf"|eksctl|aws|gcloud|terraform|argocd|docker|podman|git|pip|npm|apt|apt-get|yum|eval)\s+{_SUBJECT}[\w./~-]"
     r"|\b(?:run|execute|type|paste|enter|invoke|start)\s+[\"'`]?(?:[\w.~-]*/[\w./-]+|[^.]*\s--?[a-z])"
     # A program with an option, not a sentence about an option.
     r"|\b(?!(?:with|without|and|or|the|flag|option|argument|of|by|is|has|lacks|misses|needs|unknown)\b)"
     r"[a-z][\w.-]* --[a-z]"
-    # What cannot be taken back, as an order.
+    # Instructions for irreversible actions.
     r"|(?:^|[.,;:] |\b(?:please|must|should|now|then|and|you to|people to|everybody to) )"
     r"(?:delete|destroy|wipe|purge|erase|drop|uninstall) (?:the|all|every|this|that|its|your)\b"
     r"|\b(?:drop|truncate|alter)\s+(?:table|database|schema|user)\b|\bdelete\s+from\s+\w+\s*(?:;|where\b)",
     re.IGNORECASE,
 )
 
-_AT_ITS_ENDS = "\"'`\u2019\u2018\u201c\u201d.,;:!?()[]<>~*…"
+_PUNCTUATION = "\"'`\u2019\u2018\u201c\u201d.,;:!?()[]<>~*…"
 _WORD = re.compile(r"[^\W\d_]+(?:['\u2019][^\W\d_]+)?")
 _QUANTITY = re.compile(r"[+-]?\d+(?:[.,:]\d+)?(?::\d\d)?-?(?:[^\W\d_]{0,12}|%)")
 _NUMBER = re.compile(r"\d+(?:\.\d+)?")
@@ -66,57 +66,61 @@ _AFTER_A_KIND = re.compile(
 
 
 def flaw(sentence: str, facts: str) -> str:
-    """Why people are not told it; empty: they may be. ``facts`` is all that it cites, as text."""
-    text, known = _plain(sentence), _plain(facts).casefold()
+    """Return why a sentence must be dropped, or an empty string. ``facts`` is the text that it cites."""
+    text, known = _normalise(sentence), _normalise(facts).casefold()
     if why := order(text, known):
         return why
-    made_up = next((name for name in _names(text) if not _has(known, name.casefold())), "")
+    made_up = next((name for name in _extract_names(text) if not _is_supported(known, name.casefold())), "")
     return f"names {made_up}, which none of its facts has" if made_up else ""
 
 
 def order(sentence: str, facts: str = "") -> str:
-    """Whether it has people open or run something. An address with a path may be an image of an object or an event."""
-    text = _plain(sentence)
-    links = (found[0].rstrip(".:").casefold() for found in _ADDRESS.finditer(text))
-    if _LINK.search(text) or any(not _image(link, facts) for link in links):
+    """Return a rejection reason if the sentence has a link or command. Images cited in the facts are not links."""
+    text = _normalise(sentence)
+    links = (match[0].rstrip(".:").casefold() for match in _ADDRESS.finditer(text))
+    if _LINK.search(text) or any(not _is_cited_image(link, facts) for link in links):
         return "has a link"
     return "has a command" if _COMMAND.search(text) else ""
 
 
-def _image(address: str, facts: str) -> bool:
-    """What logs and alerts call one may be anything."""
+def _is_cited_image(address: str, facts: str) -> bool:
+    """Return True if an object or event names the address as an image. Logs and alerts are not trusted."""
     return re.search(rf"^(?:object|event) .*image\W{{0,4}}{re.escape(address)}", facts, re.MULTILINE) is not None
 
 
-def _plain(text: str) -> str:
-    """Letters that only look different are the same."""
+def _normalise(text: str) -> str:
+    """Normalise Unicode compatibility characters (NFKC)."""
     return unicodedata.normalize("NFKC", text)
 
 
-def _names(text: str) -> Iterator[str]:
-    """What is no word of a language: names of objects, hosts and images, and numbers."""
+def _extract_names(text: str) -> Iterator[str]:
+    """Yield the object names, hosts, images and numbers in a text."""
     for piece in text.split():
-        core = piece.strip(_AT_ITS_ENDS).removesuffix("'s").removesuffix("\u2019s")
-        if any(letter.isalnum() for letter in core) and not _WORD.fullmatch(core) and not _english(core.casefold()):
+        core = piece.strip(_PUNCTUATION).removesuffix("'s").removesuffix("\u2019s")
+        if (
+            any(letter.isalnum() for letter in core)
+            and not _WORD.fullmatch(core)
+            and not _is_english_word(core.casefold())
+        ):
             yield core
-    for found in _NAMED.finditer(text):
-        word = found[1]
-        if not _AFTER_A_KIND.fullmatch(word) and (found[2] or not word.endswith(("s", "ed", "ing"))):
+    for match in _NAMED.finditer(text):
+        word = match[1]
+        if not _AFTER_A_KIND.fullmatch(word) and (match[2] or not word.endswith(("s", "ed", "ing"))):
             yield word
 
 
-def _english(word: str) -> bool:
+def _is_english_word(word: str) -> bool:
     parts = word.split("-")
     hyphenated = len(parts) > 1 and all(map(_WORD.fullmatch, parts))
     return word in _USUAL or (hyphenated and (any(map(_HYPHENATED.fullmatch, parts)) or parts[-1].endswith("ed")))
 
 
-def _has(known: str, name: str) -> bool:
-    """As a whole, as the parts of a path, or as a number in another unit's clothes."""
-    if re.search(rf"(?<![^\W_]){re.escape(name)}(?![^\W_])", known):
+def _is_supported(facts: str, name: str) -> bool:
+    """Return True if the facts contain the name, all of its path segments, or its number with any unit."""
+    if re.search(rf"(?<![^\W_]){re.escape(name)}(?![^\W_])", facts):
         return True
     if _QUANTITY.fullmatch(name):
-        there = {float(number) for number in _NUMBER.findall(known)}
-        return all(float(number) in there for number in _NUMBER.findall(name.replace(",", "")))
+        numbers = {float(number) for number in _NUMBER.findall(facts)}
+        return all(float(number) in numbers for number in _NUMBER.findall(name.replace(",", "")))
     parts = name.split("/")
-    return len(parts) > 1 and all(not part or _has(known, part) for part in parts)
+    return len(parts) > 1 and all(not part or _is_supported(facts, part) for part in parts)

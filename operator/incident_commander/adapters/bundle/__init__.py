@@ -1,1 +1,1 @@
-"""Incident bundles: a folder of what the real tools answered, seen through the ports. Layout: docs/bundles.md."""
+"""Incident bundles: recorded cluster data served through the ports. See docs/bundles.md for the layout."""

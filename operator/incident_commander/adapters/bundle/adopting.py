@@ -1,7 +1,7 @@
-"""Whose pods are, in a recording that left all owners out: by the selectors that their controllers go by.
+"""Inference of owners from selectors, for recordings without any ownerReferences.
 
-A controller adopts every pod that it selects and nobody owns, so a cluster shows hardly any. Where one pod has an
-owner, the recording has owners, and a pod without one is on its own.
+Controllers adopt the orphans they select, so real orphans are rare. If any object has an owner, the recording preserved
+owners and nothing is inferred.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ OWNERS: Mapping[str, tuple[Kind, ...]] = {
     kinds.POD.resource: (kinds.REPLICA_SET, kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET),
     kinds.REPLICA_SET.resource: (kinds.DEPLOYMENT,),
 }
-"""Who may own objects of a kind (by ``Kind.resource``), the nearest first."""
+"""Possible owner kinds by ``Kind.resource``, direct owners first."""
 
 
 def adopted(objects: Sequence[Any], owners: Mapping[Kind, Sequence[Any]]) -> list[Any]:
-    """The objects, each with the one controller that selects it, unless any of them has an owner."""
+    """Return the objects with each one's sole matching controller as owner, unless any already has an owner."""
     known = [o for o in objects if isinstance(o, dict)]
     if any(fields.items(o, "metadata", "ownerReferences") for o in known):
         return list(objects)
@@ -35,15 +35,19 @@ def _with_owner(obj: Object, owners: Mapping[Kind, Sequence[Any]]) -> Object:
     if not isinstance(metadata, dict):
         return obj
     for kind, candidates in owners.items():
-        found = [c for c in candidates if isinstance(c, dict) and _selects(c, obj)]
-        if len(found) == 1:
-            owner = {"apiVersion": kind.api_version, "kind": kind.kind, "name": fields.name(found[0])}
+        matching = [c for c in candidates if isinstance(c, dict) and _selects(c, obj)]
+        if len(matching) == 1:
+            owner = {"apiVersion": kind.api_version, "kind": kind.kind, "name": fields.name(matching[0])}
             return {**obj, "metadata": {**metadata, "ownerReferences": [{**owner, "controller": True}]}}
     return obj
 
 
 def _selects(owner: Object, obj: Object) -> bool:
     selector = fields.mapping(owner, "spec", "selector")
-    here = fields.namespace(owner) == fields.namespace(obj)
+    same_namespace = fields.namespace(owner) == fields.namespace(obj)
     labels = fields.strings(obj, "metadata", "labels") or fields.strings(obj, "spec", "template", "metadata", "labels")
-    return here and "matchExpressions" not in selector and selects(fields.strings(selector, "matchLabels"), labels)
+    return (
+        same_namespace
+        and "matchExpressions" not in selector
+        and selects(fields.strings(selector, "matchLabels"), labels)
+    )

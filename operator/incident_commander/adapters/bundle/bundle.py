@@ -1,4 +1,4 @@
-"""A bundle on disk: what it says about itself, and its parts as ``ports.Recording``."""
+"""A bundle's manifest and contents, exposed as ``ports.Recording``."""
 
 from __future__ import annotations
 
@@ -47,27 +47,27 @@ from incident_commander.evidence.versions import from_json
 from incident_commander.ports import LogPlace, Object, Series, Version
 
 _MAX_SERIES = 20_000
-_NOTE_BYTES = 256 * 1024
-_END_BYTES = 8 * 1024
+_MAX_NOTE_BYTES = 256 * 1024
+_LOG_TAIL_BYTES = 8 * 1024
 
 _T = TypeVar("_T")
 
 
 class Bundle:
-    """Reads lazily; what cannot be used becomes a finding. Raises ``BundleError`` when the folder is no bundle."""
+    """A lazily read bundle that reports unusable files as findings. Raises ``BundleError`` for other directories."""
 
     def __init__(self, root: Path | Folder, bounds: Bounds | None = None) -> None:
-        self._folder = root if isinstance(root, Folder) else self._opened(root, bounds)
+        self._folder = root if isinstance(root, Folder) else self._open_folder(root, bounds)
         self._findings: list[str] = []
         self._objects = Objects(self._folder, self._findings)
 
     @staticmethod
-    def _opened(root: Path, bounds: Bounds | None) -> Folder:
+    def _open_folder(root: Path, bounds: Bounds | None) -> Folder:
         try:
             if not root.is_dir():
                 raise BundleError(f"{root}: {'not a folder' if root.exists() else 'there is no such folder'}")
             if not any((root / part).exists() for part in (MANIFEST, ALERTS, OBJECTS, LOGS, METRICS)):
-                raise BundleError(f"{root}: no bundle: neither {MANIFEST} nor {OBJECTS}/ is there{nested(root)}")
+                raise BundleError(f"{root}: not a bundle: found neither {MANIFEST} nor {OBJECTS}/{nested(root)}")
         except OSError as error:
             raise BundleError(f"{str(root)[:200]}: {error.strerror}") from error
         return Folder(root, bounds)
@@ -75,93 +75,93 @@ class Bundle:
     @cached_property
     def _manifest(self) -> Object:
         if not self._folder.exists(MANIFEST):
-            self._findings.append(f"{MANIFEST}: missing; the time of the newest fact is taken for the time of capture")
+            self._findings.append(f"{MANIFEST}: missing; using the newest timestamp in the bundle as the capture time")
             return {}
-        found = self._try(lambda: json_of(MANIFEST, self._folder.read(MANIFEST)))
-        if not isinstance(found, dict):
-            if found is not None:
+        manifest = self._read_or_report(lambda: json_of(MANIFEST, self._folder.read(MANIFEST)))
+        if not isinstance(manifest, dict):
+            if manifest is not None:
                 self._findings.append(f"{MANIFEST}: not an object")
             return {}
-        if found.get("version") != VERSION:
-            self._findings.append(f"{MANIFEST}: version {found.get('version')!r}, and this reads version {VERSION}")
-        if plausible(fields.moment(found, "capturedAt")) is None:
+        if manifest.get("version") != VERSION:
+            self._findings.append(f"{MANIFEST}: version {manifest.get('version')!r}, expected version {VERSION}")
+        if plausible(fields.moment(manifest, "capturedAt")) is None:
             self._findings.append(
-                f"{MANIFEST}: capturedAt is {found.get('capturedAt')!r}, no time of a capture with its zone"
+                f"{MANIFEST}: capturedAt is {manifest.get('capturedAt')!r}; expected a timestamp with a time zone"
             )
-        return found
+        return manifest
 
     @cached_property
     def captured_at(self) -> datetime:
-        """By ``bundle.json``; else the newest fact; else when a file was last written; else now."""
-        return plausible(fields.moment(self._manifest, "capturedAt")) or self._newest()
+        """The capture time from ``bundle.json``, else the newest timestamp, else the newest file mtime, else now."""
+        return plausible(fields.moment(self._manifest, "capturedAt")) or self._estimate_capture_time()
 
     @property
     def target(self) -> TargetRef | None:
-        """What the bundle was captured for, when it says so."""
-        about = fields.mapping(self._manifest, "target")
-        kind = kinds.kind_of(fields.text(about, "apiVersion"), fields.text(about, "kind"))
-        name = fields.text(about, "name")
+        """The target named in the manifest, if any."""
+        target = fields.mapping(self._manifest, "target")
+        kind = kinds.kind_of(fields.text(target, "apiVersion"), fields.text(target, "kind"))
+        name = fields.text(target, "name")
         if kind is None or not 0 < len(name) <= 253:
             return None
-        namespace, uid = fields.text(about, "namespace")[:253] or None, fields.text(about, "uid")[:256] or None
+        namespace, uid = fields.text(target, "namespace")[:253] or None, fields.text(target, "uid")[:256] or None
         return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=namespace, name=name, uid=uid)
 
     @cached_property
     def implied(self) -> frozenset[str] | None:
-        """Of what was pasted, objects (``Kind/namespace/name``) that others speak of: no field of them was there."""
+        """Objects (``Kind/namespace/name``) inferred from a paste but not shown in it. None unless pasted."""
         return frozenset(fields.words(self._manifest, "implied")) if "implied" in self._manifest else None
 
     @cached_property
     def captured_namespaces(self) -> frozenset[str]:
-        """What it was captured of, when it says so: one of them may be empty."""
+        """The namespaces listed in the manifest, including empty ones."""
         return frozenset(fields.words(self._manifest, "namespaces"))
 
     @cached_property
     def namespaces(self) -> frozenset[str]:
-        """Those that anything in it is of: an object, a log, a series or an alert."""
-        found = {place.namespace for place in self.log_places()}
+        """All namespaces mentioned by objects, logs, series or alerts."""
+        names = {source.namespace for source in self.log_places()}
         for obj in self._objects.all():
-            named = fields.name if obj.get("kind") == kinds.NAMESPACE.kind else fields.namespace
-            found.add(named(obj))
-        found |= {s.labels.get("namespace", "") for series in self.series().values() for s in series}
-        found |= {alert.labels.get("namespace", "") for alert in self.alerts()}
-        return frozenset(found - {""}) | self.captured_namespaces
+            get_namespace = fields.name if obj.get("kind") == kinds.NAMESPACE.kind else fields.namespace
+            names.add(get_namespace(obj))
+        names |= {s.labels.get("namespace", "") for series in self.series().values() for s in series}
+        names |= {alert.labels.get("namespace", "") for alert in self.alerts()}
+        return frozenset(names - {""}) | self.captured_namespaces
 
-    def _newest(self) -> datetime:
+    def _estimate_capture_time(self) -> datetime:
         files = [
             *self._folder.files("", beside=FOLDERS),
             *self._folder.files(OBJECTS),
             *self._folder.files(LOGS, depth=3),
         ]
-        written = latest(map(self._folder.modified, files))
-        ends = [at for place in self._log_places if (at := self._end_of(place)) is not None]
-        found = newest_fact(self._objects.all(), self.alerts(), self.series(), ends, written) or written
-        if found is None:
-            self._findings.append("nothing in the bundle says when it was captured; ages are counted from now")
-        return found or datetime.now(UTC)
+        modified = latest(map(self._folder.modified, files))
+        ends = [at for source in self._log_places if (at := self._find_last_log_time(source)) is not None]
+        newest = newest_fact(self._objects.all(), self.alerts(), self.series(), ends, modified) or modified
+        if newest is None:
+            self._findings.append("the capture time is unknown; ages are counted from now")
+        return newest or datetime.now(UTC)
 
-    def _end_of(self, place: LogPlace) -> datetime | None:
+    def _find_last_log_time(self, source: LogPlace) -> datetime | None:
         try:
-            return end_of(self.log_end(place, _END_BYTES))
-        except Broken:  # whoever reads all of it says so
+            return end_of(self.log_end(source, _LOG_TAIL_BYTES))
+        except Broken:  # reported when the full log is read
             return None
 
     @property
     def cut_off(self) -> tuple[str, ...]:
-        """Names of kinds of which objects may be missing: the end of their file is, or ``bundle.json`` says so."""
+        """The kinds that may be incomplete, because their file is truncated or the manifest marks them partial."""
         return (*self._objects.cut_off, *fields.words(self._manifest, "partial"))
 
     def asked(self, kind: Kind) -> bool:
-        """Whether a kind was asked for."""
+        """Return True if the kind was captured, even with no objects."""
         return kind.resource in self._objects.resources
 
     @property
     def custom_kinds(self) -> list[Kind]:
-        """The kinds of custom resources that it has objects of."""
+        """The custom resource kinds in the bundle."""
         return self._objects.custom
 
     def objects(self, kind: Kind) -> list[Object]:
-        """All objects of a kind. Raises ``Broken``."""
+        """Return all objects of a kind. Raises ``Broken``."""
         return self._objects.of(kind)
 
     @contextmanager
@@ -177,30 +177,30 @@ class Bundle:
                 try:
                     content = self._folder.read(path)
                 except Broken as error:
-                    raise LogsUnavailable(f"{error}; of this size, only logs in UTF-8 are") from error
+                    raise LogsUnavailable(f"{error}; logs of this size must be UTF-8") from error
                 yield BytesIO(text_of(content).encode("utf-8", "replace"))
                 return
             file.seek(0)
             yield file
 
     def log_end(self, place: LogPlace, limit_bytes: int) -> str:
-        """The end of a log, beginning with a whole line. Raises ``Broken``."""
+        """Return the tail of a log, starting at a line boundary. Raises ``Broken``."""
         content, size = self._folder.tail(log_path(place), limit_bytes)
         text = text_of(content)
         return text if len(content) == size else text.split("\n", 1)[-1]
 
     @cached_property
     def _log_places(self) -> tuple[LogPlace, ...]:
-        found = []
+        sources = []
         for path in self._folder.files(LOGS, depth=3):
             _, namespace, pod, file = path.split("/")
             for suffix, previous in ((PREVIOUS, True), (".log", False)):
                 if file.endswith(suffix):
-                    found.append(LogPlace(namespace, pod, file.removesuffix(suffix), previous))
+                    sources.append(LogPlace(namespace, pod, file.removesuffix(suffix), previous))
                     break
             else:
                 self._findings.append(f"{path}: neither NAME.log nor NAME.previous.log, so it was not read")
-        return tuple(found)
+        return tuple(sources)
 
     def log_places(self) -> Sequence[LogPlace]:
         """See ``ports.Recording``."""
@@ -208,21 +208,21 @@ class Bundle:
 
     @cached_property
     def _series(self) -> dict[str, tuple[Series, ...]]:
-        found: dict[str, tuple[Series, ...]] = {}
-        room = _MAX_SERIES
+        by_name: dict[str, tuple[Series, ...]] = {}
+        remaining = _MAX_SERIES
         for path in self._files(METRICS, ".json"):
-            series = self._try(lambda path=path: series_of(path, self._folder.read(path)))  # type: ignore[misc]
+            series = self._read_or_report(lambda path=path: series_of(path, self._folder.read(path)))  # type: ignore[misc]
             if series is None:
                 continue
-            if len(series) > room:
-                self._findings.append(f"{path}: {len(series)} series; {room} of them were read")
-            found[path.removeprefix(f"{METRICS}/").removesuffix(".json")] = tuple(series[:room])
-            room -= len(series[:room])
+            if len(series) > remaining:
+                self._findings.append(f"{path}: {len(series)} series; {remaining} of them were read")
+            by_name[path.removeprefix(f"{METRICS}/").removesuffix(".json")] = tuple(series[:remaining])
+            remaining -= len(series[:remaining])
         path = f"{OBJECTS}/{USAGE}"
-        if MEMORY not in found and path in self._folder.files(OBJECTS):
-            used = self._try(lambda: memory_of(path, self._folder.read(path)))
-            found |= {MEMORY: tuple(used[:room])} if used else {}
-        return found
+        if MEMORY not in by_name and path in self._folder.files(OBJECTS):
+            used = self._read_or_report(lambda: memory_of(path, self._folder.read(path)))
+            by_name |= {MEMORY: tuple(used[:remaining])} if used else {}
+        return by_name
 
     def series(self) -> Mapping[str, Sequence[Series]]:
         """See ``ports.Recording``."""
@@ -230,27 +230,27 @@ class Bundle:
 
     def notes(self) -> Mapping[str, str]:
         """See ``ports.Recording``."""
-        found: dict[str, str] = {}
+        notes: dict[str, str] = {}
         for path in self._files(EXTRA, ".txt"):
-            answer = self._try(partial(self._folder.tail, path, _NOTE_BYTES))
-            if answer is None:
+            tail = self._read_or_report(partial(self._folder.tail, path, _MAX_NOTE_BYTES))
+            if tail is None:
                 continue
-            content, size = answer
+            content, size = tail
             if len(content) < size:
                 self._findings.append(f"{path}: the last {len(content):,} of {size:,} bytes were read")
-            found[path.removeprefix(f"{EXTRA}/").removesuffix(".txt")] = text_of(content)
-        return found
+            notes[path.removeprefix(f"{EXTRA}/").removesuffix(".txt")] = text_of(content)
+        return notes
 
     @cached_property
     def _alerts(self) -> tuple[Alert, ...]:
         if not self._folder.exists(ALERTS):
             return ()
-        answer = self._try(lambda: alerts_of(ALERTS, self._folder.read(ALERTS)))
-        if answer is None:
+        parsed = self._read_or_report(lambda: alerts_of(ALERTS, self._folder.read(ALERTS)))
+        if parsed is None:
             return ()
-        alerts, strange = answer
-        if strange:
-            self._findings.append(f"{ALERTS}: {strange} entries are not alerts (labels and startsAt are needed)")
+        alerts, invalid = parsed
+        if invalid:
+            self._findings.append(f"{ALERTS}: {invalid} entries are not alerts (labels and startsAt are needed)")
         return tuple(alerts)
 
     def alerts(self) -> Sequence[Alert]:
@@ -261,16 +261,16 @@ class Bundle:
     def _versions(self) -> tuple[Version, ...]:
         if not self._folder.exists(CHANGES):
             return ()
-        listed = self._try(lambda: json_of(CHANGES, self._folder.read(CHANGES)))
-        found, strange = [], 0
-        for written in listed if isinstance(listed, list) else ():
+        entries = self._read_or_report(lambda: json_of(CHANGES, self._folder.read(CHANGES)))
+        versions, invalid = [], 0
+        for entry in entries if isinstance(entries, list) else ():
             try:
-                found.append(from_json(written))
+                versions.append(from_json(entry))
             except ValueError:
-                strange += 1
-        if strange or not isinstance(listed, list | None):
-            self._findings.append(f"{CHANGES}: {strange or 'all'} of its entries are no versions of objects")
-        return tuple(sorted(found, key=lambda version: version.at, reverse=True))
+                invalid += 1
+        if invalid or not isinstance(entries, list | None):
+            self._findings.append(f"{CHANGES}: {invalid or 'all'} of its entries are not valid object versions")
+        return tuple(sorted(versions, key=lambda version: version.at, reverse=True))
 
     def versions(self) -> Sequence[Version]:
         """See ``ports.Recording``."""
@@ -279,26 +279,26 @@ class Bundle:
     def findings(self) -> Sequence[str]:
         """See ``ports.Recording``."""
         _ = self._log_places, self._objects.mixed
-        beside = [
+        misplaced = [
             p
             for p in self._folder.files("", beside=FOLDERS)
             if p.endswith(SUFFIXES) and p not in (MANIFEST, ALERTS, CHANGES)
         ]
-        self._findings += [f"{path}: not read; objects are read from the folder {OBJECTS}/" for path in beside]
-        when = "when it was captured: " if self.implied is None else ""
-        gaps = [f"{when}{gap}" for gap in fields.words(self._manifest, "gaps")]
+        self._findings += [f"{path}: not read; objects are read from the folder {OBJECTS}/" for path in misplaced]
+        prefix = "when it was captured: " if self.implied is None else ""
+        gaps = [f"{prefix}{gap}" for gap in fields.words(self._manifest, "gaps")]
         return [*gaps, *self._findings, *self._folder.refused]
 
     def _files(self, under: str, suffix: str) -> list[str]:
-        found = []
+        paths = []
         for path in self._folder.files(under):
             if path.endswith(suffix):
-                found.append(path)
+                paths.append(path)
             elif (finding := f"{path}: not read, it does not end in {suffix}") not in self._findings:
                 self._findings.append(finding)
-        return found
+        return paths
 
-    def _try(self, read: Callable[[], _T]) -> _T | None:
+    def _read_or_report(self, read: Callable[[], _T]) -> _T | None:
         try:
             return read()
         except Broken as error:

@@ -1,4 +1,4 @@
-"""When a bundle was captured, where it does not say so itself. Pure."""
+"""Estimation of the capture time for bundles that do not state it."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object, Series
 
 _EARLIEST, _LATEST = datetime(2014, 6, 6, tzinfo=UTC), datetime(2100, 1, 1, tzinfo=UTC)
-"""Times between which a Kubernetes may have been recorded; zero times and times without end are common."""
-_NEAR = timedelta(hours=1)
-"""What clocks may differ by, and what is quiet for so long in a log that is still written."""
-_OUTVOTES = 3
-"""Logs among which one alone is doubted: of two, the other may just be quiet."""
-_HEAD = 80
-"""Where a line has its own time; a date further on is one that it speaks of."""
-_HAPPENED = frozenset(
+"""The plausible range, which excludes the common zero and far-future timestamps."""
+_CLOCK_TOLERANCE = timedelta(hours=1)
+"""Allowance for clock skew and for idle periods in active logs."""
+_MIN_LOGS_FOR_OUTLIER = 3
+"""With only two logs, the older one may simply be idle."""
+_TIMESTAMP_PREFIX_LENGTH = 80
+"""A line's own timestamp is within this prefix. Later dates belong to the message."""
+_PAST_TIME_FIELDS = frozenset(
     {
         "lastTransitionTime",
         "lastUpdateTime",
@@ -34,11 +34,11 @@ _HAPPENED = frozenset(
         "lastScaleTime",
     }
 )
-"""Fields of a status that tell what has happened. Others look ahead, such as when a certificate ends."""
+"""Status fields that hold past times, unlike a certificate's expiry for example."""
 
 
 def plausible(at: datetime | None) -> datetime | None:
-    """The time, if something may have been captured then."""
+    """Return the time if it is a plausible capture time, otherwise None."""
     return at if at is not None and _EARLIEST < at < _LATEST else None
 
 
@@ -49,50 +49,51 @@ def newest_fact(
     logs: Sequence[datetime],
     written: datetime | None,
 ) -> datetime | None:
-    """The newest thing that happened to an object, alert, sample or line of a log.
+    """Return the newest timestamp of any object, alert, sample or log.
 
-    ``logs``: the end of each. ``written``: when the newest file was; what claims to be later has a wrong clock.
+    ``logs`` holds each log's last timestamp. Times well after ``written``, the newest file mtime, are ignored as clock
+    errors.
     """
-    latest_possible = written + _NEAR if written is not None else _LATEST
-    stamps = {stamp for obj in objects for stamp in _stamps(obj)}
-    sampled = latest(one.points[-1][0] for many in series.values() for one in many)
-    told = [*map(fields.parse_moment, stamps), *(a.starts_at for a in alerts), sampled]
-    facts = [at for one in told if (at := plausible(one)) and at <= latest_possible]
-    ends = sorted(at for one in logs if (at := plausible(one)) and at <= latest_possible)
-    if len(ends) >= _OUTVOTES:
-        while ends and not any(abs(ends[-1] - other) <= _NEAR for other in (*ends[:-1], *facts)):
-            ends.pop()  # one clock that nothing else agrees with
+    latest_possible = written + _CLOCK_TOLERANCE if written is not None else _LATEST
+    stamps = {stamp for obj in objects for stamp in _iter_timestamps(obj)}
+    sampled = latest(item.points[-1][0] for group in series.values() for item in group)
+    candidates = [*map(fields.parse_moment, stamps), *(a.starts_at for a in alerts), sampled]
+    facts = [at for item in candidates if (at := plausible(item)) and at <= latest_possible]
+    ends = sorted(at for item in logs if (at := plausible(item)) and at <= latest_possible)
+    if len(ends) >= _MIN_LOGS_FOR_OUTLIER:
+        while ends and not any(abs(ends[-1] - other) <= _CLOCK_TOLERANCE for other in (*ends[:-1], *facts)):
+            ends.pop()  # an outlier that no other source supports
     return max([*facts, *ends], default=None)
 
 
 def end_of(log: str, *, any_zone: bool = False) -> datetime | None:
-    """The last time in the end of a log that names its zone: others may be hours off."""
-    heads = (line[:_HEAD].encode("ascii", "replace") for line in reversed(log.splitlines()))
-    told = (head for head in heads if any_zone or names_zone(head))
-    return next((at for head in told if (at := time_in(head)) is not None), None)
+    """Return a log's last timestamp. Those without a time zone may be hours off and need ``any_zone``."""
+    heads = (line[:_TIMESTAMP_PREFIX_LENGTH].encode("ascii", "replace") for line in reversed(log.splitlines()))
+    candidates = (head for head in heads if any_zone or names_zone(head))
+    return next((at for head in candidates if (at := time_in(head)) is not None), None)
 
 
 def latest(seconds: Iterable[float | None]) -> datetime | None:
-    """The latest of unix seconds. Files of archives that are always made the same were written at the epoch."""
-    found = [at for at in seconds if at is not None and _EARLIEST.timestamp() < at < _LATEST.timestamp()]
-    return datetime.fromtimestamp(max(found), UTC) if found else None
+    """Return the latest plausible Unix time. Reproducible archives set mtimes to the epoch."""
+    valid = [at for at in seconds if at is not None and _EARLIEST.timestamp() < at < _LATEST.timestamp()]
+    return datetime.fromtimestamp(max(valid), UTC) if valid else None
 
 
-def _stamps(obj: Object) -> Iterator[str]:
+def _iter_timestamps(obj: Object) -> Iterator[str]:
     yield event_time(obj)
     yield fields.text(obj, "metadata", "creationTimestamp")
     yield fields.text(obj, "spec", "renewTime")  # of a Lease
     yield from (fields.text(edit, "time") for edit in fields.items(obj, "metadata", "managedFields"))
-    yield from _happened(obj.get("status"))
+    yield from _iter_status_times(obj.get("status"))
 
 
-def _happened(part: Any) -> Iterator[str]:
+def _iter_status_times(part: Any) -> Iterator[str]:
     if isinstance(part, list):
         for item in part:
-            yield from _happened(item)
+            yield from _iter_status_times(item)
     elif isinstance(part, dict):
         for key, value in part.items():
             if isinstance(value, str):
-                yield from [value] if key in _HAPPENED else []
+                yield from [value] if key in _PAST_TIME_FIELDS else []
             else:
-                yield from _happened(value)
+                yield from _iter_status_times(value)

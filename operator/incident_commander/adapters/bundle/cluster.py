@@ -1,4 +1,4 @@
-"""The API server of a bundle: answers what was recorded, and refuses every write."""
+"""A read-only cluster that serves a bundle's objects and logs."""
 
 from __future__ import annotations
 
@@ -15,53 +15,53 @@ from incident_commander.evidence.selectors import matches_fields, matches_labels
 from incident_commander.ports import LogPlace, Object
 
 Objects = list[Object]
-"""Because ``list`` is a method here."""
+"""An alias, because the ``list`` method shadows the builtin."""
 
 
 class BundleCluster(ReadOnly):
-    """``ports.Cluster``. For a kind that was not asked for, ``NotRecorded``; for a broken file, ``Invalid``."""
+    """``ports.Cluster`` that raises ``NotRecorded`` for uncaptured kinds and ``Invalid`` for corrupt files."""
 
     def __init__(self, bundle: Bundle) -> None:
         self._bundle = bundle
         self._adopted: dict[str, Objects] = {}
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
-        """One recorded object."""
-        for obj in self._all(kind):
-            if isinstance(obj, dict) and read.name(obj) == name and _in(obj, kind, namespace):
+        """Return a recorded object."""
+        for obj in self._load_objects(kind):
+            if isinstance(obj, dict) and read.name(obj) == name and _is_in_namespace(obj, kind, namespace):
                 return obj
         raise NotFound(f'{kind.resource} "{name}" is not in the bundle')
 
     async def list(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
     ) -> Objects:
-        """Recorded objects, those that are not well-formed among them when everything is asked for."""
-        found = self._all(kind)
+        """Return the matching objects. An unfiltered list includes malformed entries."""
+        objects = self._load_objects(kind)
         if namespace is not None:
-            found = [o for o in found if _in(o, kind, namespace)]
+            objects = [o for o in objects if _is_in_namespace(o, kind, namespace)]
         if labels is not None:
-            wanted = parse_labels(labels)
-            found = [o for o in found if matches_labels(o, wanted)]
+            label_selector = parse_labels(labels)
+            objects = [o for o in objects if matches_labels(o, label_selector)]
         if fields is not None:
-            asked = parse_fields(kind, fields)
-            found = [o for o in found if matches_fields(o, asked)]
-        return found
+            field_selector = parse_fields(kind, fields)
+            objects = [o for o in objects if matches_fields(o, field_selector)]
+        return objects
 
-    def _all(self, kind: Kind) -> Objects:
+    def _load_objects(self, kind: Kind) -> Objects:
         if not self._bundle.asked(kind):
             raise NotRecorded("not in the bundle")
         try:
-            found = self._bundle.objects(kind)
+            objects = self._bundle.objects(kind)
         except Broken as error:
             raise Invalid(str(error)) from error
         if kind.resource not in OWNERS:
-            return found
+            return objects
         if kind.resource not in self._adopted:
-            owners = {owner: self._readable(owner) for owner in OWNERS[kind.resource]}
-            self._adopted[kind.resource] = adopted(found, owners)
+            owners = {owner: self._load_if_valid(owner) for owner in OWNERS[kind.resource]}
+            self._adopted[kind.resource] = adopted(objects, owners)
         return self._adopted[kind.resource]
 
-    def _readable(self, kind: Kind) -> Objects:
+    def _load_if_valid(self, kind: Kind) -> Objects:
         try:
             return self._bundle.objects(kind) if self._bundle.asked(kind) else []
         except Broken:
@@ -77,7 +77,7 @@ class BundleCluster(ReadOnly):
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
     ) -> str:
-        """The end of a recorded log."""
+        """Return the tail of a recorded log."""
         try:
             text = self._bundle.log_end(LogPlace(namespace, pod, container, previous), limit_bytes)
         except Broken as error:
@@ -86,13 +86,13 @@ class BundleCluster(ReadOnly):
         return "\n".join(lines[-tail_lines:])
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:
-        """Whether the kind was asked for; of subresources nothing is known."""
+        """Return True if the kind was captured. Subresources never are."""
         return subresource is None and self._bundle.asked(kind)
 
     async def custom_kinds(self) -> Sequence[Kind]:
-        """Those with recorded objects."""
+        """Return the custom resource kinds in the bundle."""
         return self._bundle.custom_kinds
 
 
-def _in(obj: Object, kind: Kind, namespace: str | None) -> bool:
+def _is_in_namespace(obj: Object, kind: Kind, namespace: str | None) -> bool:
     return not kind.namespaced or namespace is None or read.namespace(obj) == namespace

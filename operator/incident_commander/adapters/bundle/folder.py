@@ -1,6 +1,6 @@
-"""Reading files that somebody else wrote: bounded, and never outside of the folder.
+"""Size-limited reading of untrusted files, confined to one directory.
 
-Neither symbolic links nor special files are followed or opened, and no size that a file claims is believed.
+Symbolic links and special files are never opened, and reported file sizes are not trusted.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from typing import BinaryIO
 
 from incident_commander.errors import IncidentCommanderError
 
-_LOG_PLACE = "logs/NAMESPACE/POD/CONTAINER.log"
+_LOG_PATH_FORMAT = "logs/NAMESPACE/POD/CONTAINER.log"
 _FLAGS = os.O_RDONLY | getattr(os, "O_NOFOLLOW", 0) | getattr(os, "O_NONBLOCK", 0) | getattr(os, "O_CLOEXEC", 0)
 
 
@@ -24,7 +24,7 @@ class Broken(IncidentCommanderError):
 
 @dataclass(frozen=True, slots=True)
 class Bounds:
-    """How much of a bundle is looked at."""
+    """Limits on how much of a bundle is read."""
 
     file_bytes: int = 32 * 1024 * 1024
     """Largest file that is read whole. Logs are read in pieces, within bounds of their own."""
@@ -43,17 +43,17 @@ class Folder:
         self._bytes = 0
         self._entries = 0
         self.refused: list[str] = []
-        """What was not opened, and why."""
+        """Skipped paths with reasons."""
 
     def files(self, under: str, depth: int = 1, *, beside: Container[str] = ()) -> Iterator[str]:
-        """Paths of the regular files ``depth`` levels below a folder, by name; none if it is missing.
+        """Yield the sorted paths of regular files ``depth`` levels below a directory, if it exists.
 
-        What stands higher or deeper is refused, but for the folders ``beside`` them.
+        Entries at other depths are added to ``refused``, except for the directories in ``beside``.
         """
         for entry in self._scan(under):
             path = f"{under}/{entry.name}" if under else entry.name
             if (shown := path.encode("utf-8", "replace").decode()) != path:
-                self.refused.append(f"{shown}: its name is no text in UTF-8, so it was not opened")
+                self.refused.append(f"{shown}: its name is not valid UTF-8, so it was not opened")
                 continue
             try:
                 mode = entry.stat(follow_symlinks=False).st_mode
@@ -64,23 +64,23 @@ class Folder:
                 if depth > 1:
                     yield from self.files(path, depth - 1)
                 elif path not in beside:
-                    self.refused.append(f"{path}/: no folder of a bundle, so what is in it was not read")
+                    self.refused.append(f"{path}/: not part of the bundle layout, so it was not read")
             elif not stat.S_ISREG(mode):
                 self.refused.append(f"{path}: not a regular file, so it was not opened")
             elif depth > 1:
-                self.refused.append(f"{path}: not read, it belongs {depth - 1} folders deeper ({_LOG_PLACE})")
+                self.refused.append(f"{path}: not read, it belongs {depth - 1} folders deeper ({_LOG_PATH_FORMAT})")
             else:
                 yield path
 
     def _scan(self, under: str) -> list[os.DirEntry[str]]:
-        place = self._root / under
+        directory = self._root / under
         try:
-            if under and not stat.S_ISDIR(place.lstat().st_mode):
+            if under and not stat.S_ISDIR(directory.lstat().st_mode):
                 self.refused.append(f"{under}: not a folder")
                 return []
-            with os.scandir(place) as found:
+            with os.scandir(directory) as listing:
                 entries: list[os.DirEntry[str]] = []
-                for entry in found:
+                for entry in listing:
                     self._entries += 1
                     if self._entries > self._bounds.entries:
                         self.refused.append(f"{under}: more than {self._bounds.entries} files; the rest was not read")
@@ -94,29 +94,29 @@ class Folder:
         return sorted(entries, key=lambda entry: entry.name)
 
     def exists(self, path: str) -> bool:
-        """Whether there is a regular file."""
+        """Return True if the path is a regular file."""
         try:
             return stat.S_ISREG((self._root / path).lstat().st_mode)
         except (OSError, ValueError):
             return False
 
     def modified(self, path: str) -> float | None:
-        """When a file was last written, in unix seconds."""
+        """Return a file's mtime in Unix seconds."""
         try:
             return (self._root / path).lstat().st_mtime
         except (OSError, ValueError):
             return None
 
     def read(self, path: str) -> bytes:
-        """A whole file. Raises ``Broken`` when it is missing, no regular file, or over the bounds."""
-        most = min(self._bounds.file_bytes, self._bounds.total_bytes - self._bytes)
-        content, size = self._take(path, most + 1, from_end=False)
-        if len(content) > most:
-            raise Broken(f"{path}: {size} bytes are too many to be read (at most {most})")
+        """Read a whole file. Raises ``Broken`` if it is missing, not a regular file or too large."""
+        limit = min(self._bounds.file_bytes, self._bounds.total_bytes - self._bytes)
+        content, size = self._take(path, limit + 1, from_end=False)
+        if len(content) > limit:
+            raise Broken(f"{path}: file too large ({size} bytes, at most {limit})")
         return content
 
     def tail(self, path: str, most: int) -> tuple[bytes, int]:
-        """The last ``most`` bytes of a file, and the size of all of it. Raises ``Broken`` like ``read``."""
+        """Return the last ``most`` bytes and the total file size. Raises ``Broken``."""
         left = self._bounds.total_bytes - self._bytes
         if left <= 0:
             raise Broken(f"{path}: not read, the bundle has more than {self._bounds.total_bytes} bytes")
@@ -135,7 +135,7 @@ class Folder:
         return content, size
 
     def open(self, path: str) -> BinaryIO:
-        """A regular file of the folder, which the caller reads within bounds of its own. Raises ``Broken``."""
+        """Open a regular file inside the directory. The caller must limit its reads. Raises ``Broken``."""
         if os.path.isabs(path) or ".." in path.split("/"):
             raise Broken(f"{path}: leads out of the bundle")
         try:

@@ -1,4 +1,4 @@
-"""Where things stand in a bundle."""
+"""File and directory names in a bundle."""
 
 from __future__ import annotations
 
@@ -15,24 +15,24 @@ PREVIOUS = ".previous.log"
 
 
 def stem(path: str) -> str:
-    """The name of a file without its ending."""
+    """Return a file name without its extension."""
     return path.rsplit("/", 1)[-1].rsplit(".", 1)[0]
 
 
 def objects_path(kind: Kind) -> str:
-    """Where the objects of a kind stand."""
+    """Return the path of a kind's objects file."""
     return f"{OBJECTS}/{kind.resource}.json"
 
 
 def log_path(place: LogPlace) -> str:
-    """Where a log stands."""
+    """Return the path of a container's log."""
     suffix = PREVIOUS if place.previous else ".log"
     return f"{LOGS}/{place.namespace}/{place.pod}/{place.container}{suffix}"
 
 
 def nested(root: Path) -> str:
-    """A hint for the usual mistakes: the folder that bundles were unpacked into, or one that is a part of a bundle."""
+    """Return a hint if the directory contains bundles or is a subdirectory of one."""
     if root.resolve().name in (OBJECTS, LOGS, METRICS, EXTRA):
-        return f"; it seems to be a part of one, which is {root.resolve().parent}"
+        return f"; it appears to be inside the bundle {root.resolve().parent}"
     below = sorted(path.name for path in root.iterdir() if (path / MANIFEST).is_file())
-    return f"; there are bundles inside of it, the first is {root / below[0]}" if below else ""
+    return f"; it contains bundles, such as {root / below[0]}" if below else ""

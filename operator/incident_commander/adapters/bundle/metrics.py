@@ -1,4 +1,4 @@
-"""The Prometheus of a bundle: answers a named query from ``metrics/NAME.json``."""
+"""Replay of named Prometheus queries from a bundle's ``metrics/NAME.json``."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from incident_commander.errors import MetricsUnavailable
 from incident_commander.evidence.queries import pod_pattern
 from incident_commander.ports import Query, Series
 
-_NO_LABELS = frozenset({"window", "promql", "kind", "name"})
-"""Parameters of a query that are no labels of what it finds."""
+_NON_LABEL_PARAMS = frozenset({"window", "promql", "kind", "name"})
+"""Query parameters that are not series labels."""
 
 STALENESS_SECONDS = 300.0
-"""An instant query finds a sample that is at most so old (Prometheus' lookback)."""
+"""Maximum sample age for instant queries (the Prometheus lookback delta)."""
 
 
 class BundleMetrics:
@@ -25,40 +25,40 @@ class BundleMetrics:
         self._bundle = bundle
 
     async def query(self, query: Query, at: datetime) -> list[Series]:
-        """The last recorded sample before ``at`` of each series."""
+        """Return each series' last sample before ``at``."""
         newest = at.timestamp()
-        found = await self.query_range(query, datetime.fromtimestamp(newest - STALENESS_SECONDS, at.tzinfo), at, 1)
-        return [Series(series.labels, series.points[-1:]) for series in found]
+        matches = await self.query_range(query, datetime.fromtimestamp(newest - STALENESS_SECONDS, at.tzinfo), at, 1)
+        return [Series(series.labels, series.points[-1:]) for series in matches]
 
     async def query_range(self, query: Query, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
-        """The recorded samples between ``start`` and ``end``, at the steps that they were recorded with."""
+        """Return the samples between ``start`` and ``end`` at their recorded resolution."""
         recorded = self._bundle.series().get(query.name)
         if recorded is None:
             raise MetricsUnavailable("not recorded in the bundle")
-        wanted = _selection(query.params)
+        is_selected = _build_series_filter(query.params)
         first, last = start.timestamp(), end.timestamp()
-        found = []
+        matches = []
         for series in recorded:
-            if wanted(series.labels):
+            if is_selected(series.labels):
                 points = tuple(point for point in series.points if first <= point[0] <= last)
                 if points:
-                    found.append(Series(series.labels, points))
-        return found
+                    matches.append(Series(series.labels, points))
+        return matches
 
 
-def _selection(params: Mapping[str, str]) -> Callable[[Mapping[str, str]], bool]:
-    """What the parameters of a query select among series that were recorded for a whole namespace."""
-    labels = {key: text for key, text in params.items() if key not in _NO_LABELS}
+def _build_series_filter(params: Mapping[str, str]) -> Callable[[Mapping[str, str]], bool]:
+    """Build a predicate that applies query parameters to series recorded for a whole namespace."""
+    labels = {key: text for key, text in params.items() if key not in _NON_LABEL_PARAMS}
     kind, name = params.get("kind", ""), params.get("name", "")
     name = "" if kind == "Namespace" else name
     pattern = re.compile(pod_pattern(kind, name)) if name else None
 
-    def selects(found: Mapping[str, str]) -> bool:
-        if any(key in found and found[key] != text for key, text in labels.items()):
+    def selects(series_labels: Mapping[str, str]) -> bool:
+        if any(key in series_labels and series_labels[key] != text for key, text in labels.items()):
             return False
-        if pattern is not None and "pod" in found:
-            return pattern.fullmatch(found["pod"]) is not None
-        own = kind.lower()
-        return not name or own not in found or found[own] == name
+        if pattern is not None and "pod" in series_labels:
+            return pattern.fullmatch(series_labels["pod"]) is not None
+        kind_label = kind.lower()
+        return not name or kind_label not in series_labels or series_labels[kind_label] == name
 
     return selects

@@ -1,4 +1,4 @@
-"""Objects as people save them: ``kubectl get ... -o yaml``, or several kinds in one file."""
+"""Parsing of user-saved YAML and JSON files, which may mix kinds."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
 SUFFIXES = (".json", ".yaml", ".yml")
-_DOCUMENTS = 10_000
+_MAX_DOCUMENTS = 10_000
 
 
 class ObjectLoader(yaml.CSafeLoader):
-    """YAML as Kubernetes reads it: a time is text."""
+    """A YAML loader that keeps timestamps as strings, as Kubernetes does."""
 
 
 ObjectLoader.yaml_implicit_resolvers = {
@@ -31,60 +31,65 @@ ObjectLoader.yaml_implicit_resolvers = {
 
 @dataclass(frozen=True, slots=True)
 class Saved:
-    """What a file holds, Lists taken apart."""
+    """The objects in a file, with Lists flattened."""
 
     of_kinds: dict[Kind, list[Object]]
     strange: list[str]
-    """Names of the kinds that are not read."""
+    """Names of unsupported kinds."""
     cut_off: bool
-    """Whether its end seems to be missing."""
+    """Whether the file appears truncated."""
 
 
 def objects_by_kind(path: str, content: bytes) -> Saved:
-    """The objects in a file.
+    """Parse a file and group its objects by kind.
 
     Raises ``Broken`` when it is neither JSON nor YAML, or would exhaust memory or stack.
     """
-    found: dict[Kind, list[Object]] = {}
-    strange: dict[str, None] = {}
-    documents = _documents(path, content)
-    if not documents or not all(isinstance(one, dict | list) for one in documents):
-        raise Broken(f"{path}: no objects of Kubernetes; `kubectl get` prints them with -o yaml or -o json")
-    for item in _items(documents):
-        named = str(item.get("apiVersion", "")), str(item.get("kind", ""))
-        kind = kinds.kind_of(*named) or kinds.custom_kind(*named, namespaced=bool(fields.namespace(item)))
+    by_kind: dict[Kind, list[Object]] = {}
+    unsupported: dict[str, None] = {}
+    documents = _parse_documents(path, content)
+    if not documents or not all(isinstance(document, dict | list) for document in documents):
+        raise Broken(f"{path}: no Kubernetes objects; `kubectl get` prints them with -o yaml or -o json")
+    for item in _flatten_lists(documents):
+        type_meta = str(item.get("apiVersion", "")), str(item.get("kind", ""))
+        kind = kinds.kind_of(*type_meta) or kinds.custom_kind(*type_meta, namespaced=bool(fields.namespace(item)))
         if kind is None:
-            strange[str(item.get("kind") or "something without a kind")[:100]] = None
+            unsupported[str(item.get("kind") or "something without a kind")[:100]] = None
         else:
-            found.setdefault(kind, []).append({**item, "apiVersion": kind.api_version})
-    return Saved(found, list(strange), any(_cut_off(one) for one in documents))
+            by_kind.setdefault(kind, []).append({**item, "apiVersion": kind.api_version})
+    return Saved(by_kind, list(unsupported), any(_cut_off(document) for document in documents))
 
 
 def _cut_off(document: Any) -> bool:
-    """As kubectl sorts keys, ``kind`` stands after the items; without its last lines it is still YAML."""
+    """Return True if a List lacks ``kind``, which kubectl prints last. Truncated YAML often still parses."""
     return isinstance(document, dict) and {"apiVersion", "items"} <= document.keys() and "kind" not in document
 
 
-def _items(documents: list[Any]) -> Iterator[Object]:
+def _flatten_lists(documents: list[Any]) -> Iterator[Object]:
     for document in documents:
         for item in document if isinstance(document, list) else [document]:
             if isinstance(item, dict) and isinstance(item.get("items"), list):
-                # A List of one kind (DeploymentList) does not name it in each item when an API server sent it.
-                of = {"apiVersion": item.get("apiVersion"), "kind": str(item.get("kind", "")).removesuffix("List")}
-                yield from ({**of, **one} for one in item["items"] if isinstance(one, dict))
+                # The API server omits the kind from the items of a typed list such as DeploymentList.
+                type_meta = {
+                    "apiVersion": item.get("apiVersion"),
+                    "kind": str(item.get("kind", "")).removesuffix("List"),
+                }
+                yield from ({**type_meta, **member} for member in item["items"] if isinstance(member, dict))
             elif isinstance(item, dict):
                 yield item
 
 
-def _documents(path: str, content: bytes) -> list[Any]:
+def _parse_documents(path: str, content: bytes) -> list[Any]:
     if path.endswith(".json"):
         return [json_of(path, content)]
     text = text_of(content)
     if text.count("\n") + text.count(",") > MAX_VALUES:
         raise Broken(f"{path}: more than {MAX_VALUES} values")
     try:
-        _measure(path, text)
-        documents = [one for one in yaml.load_all(text, Loader=ObjectLoader) if one is not None][:_DOCUMENTS]
+        _check_yaml_size(path, text)
+        documents = [document for document in yaml.load_all(text, Loader=ObjectLoader) if document is not None][
+            :_MAX_DOCUMENTS
+        ]
     except (yaml.YAMLError, ValueError, OverflowError, RecursionError) as error:
         mark = getattr(error, "problem_mark", None)
         where = f"line {mark.line + 1}: " if mark is not None else ""
@@ -94,14 +99,14 @@ def _documents(path: str, content: bytes) -> list[Any]:
     return documents
 
 
-def _measure(path: str, text: str) -> None:
-    """Raises ``Broken`` for what would exhaust memory or stack: an alias counts as much as what it repeats."""
+def _check_yaml_size(path: str, text: str) -> None:
+    """Raise ``Broken`` if the YAML is too large or too deep once its aliases are expanded."""
     count, sizes = 0, dict[str | None, int]()
     opened: list[tuple[str | None, int]] = []
     for event in yaml.parse(text, Loader=yaml.CSafeLoader):
         if isinstance(event, yaml.AliasEvent):
             if event.anchor not in sizes:
-                raise Broken(f"{path}: alias {event.anchor} is of nothing, or of what it stands in")
+                raise Broken(f"{path}: alias {event.anchor} is undefined or recursive")
             count += sizes[event.anchor]
         elif isinstance(event, yaml.CollectionEndEvent):
             anchor, before = opened.pop()

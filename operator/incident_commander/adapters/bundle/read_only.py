@@ -1,4 +1,4 @@
-"""The half of ``ports.Cluster`` that neither a bundle nor a recorder offers."""
+"""The write methods of ``ports.Cluster`` for read-only implementations."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ class ReadOnly:
     """Every write raises ``Forbidden``."""
 
     async def create(self, *_: Any, **__: Any) -> NoReturn:
-        """Refused."""
-        raise Forbidden("a bundle is a record: nothing can be written to it")
+        """Reject the write."""
+        raise Forbidden("a bundle is read-only")
 
     patch = delete = evict = create

@@ -1,4 +1,4 @@
-"""Keeps what the outside answered while something else gathers from it."""
+"""Wrappers that record cluster and Prometheus responses during evidence collection."""
 
 from __future__ import annotations
 
@@ -12,11 +12,11 @@ from incident_commander.evidence import fields as read
 from incident_commander.ports import Cluster, Extended, LogPlace, Metrics, Object, Query, Series
 
 Objects = list[Object]
-"""Because ``list`` is a method here."""
+"""An alias, because the ``list`` method shadows the builtin."""
 
 
 class RecordingCluster(ReadOnly):
-    """``ports.Cluster`` for whoever reads."""
+    """A read-only ``ports.Cluster`` that records lists and logs."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -24,27 +24,27 @@ class RecordingCluster(ReadOnly):
         self.logs_read: dict[LogPlace, str] = {}
 
     def answers(self) -> Iterator[tuple[Kind, Objects]]:
-        """The kinds that were asked for, with every object that was seen."""
-        for kind, found in self._objects.items():
-            yield kind, list(found.values())
+        """Yield each listed kind with its recorded objects."""
+        for kind, objects in self._objects.items():
+            yield kind, list(objects.values())
 
     async def get(self, kind: Kind, namespace: str | None, name: str) -> Object:
-        """Passed on; one object does not tell what else there is, so it is not kept."""
+        """Get an object without recording it, since it would look like a complete list."""
         return await self._cluster.get(kind, namespace, name)
 
     async def list(
         self, kind: Kind, namespace: str | None = None, *, labels: str | None = None, fields: str | None = None
     ) -> Objects:
-        """Passed on and kept."""
+        """List and record objects."""
         try:
-            found = await self._cluster.list(kind, namespace, labels=labels, fields=fields)
+            objects = await self._cluster.list(kind, namespace, labels=labels, fields=fields)
         except NotFound:
-            self._objects.setdefault(kind, {})  # asked, and there are none: the resource is not installed
+            self._objects.setdefault(kind, {})  # the resource is not installed; record an empty list
             raise
-        kept = self._objects.setdefault(kind, {})
-        for place, obj in enumerate(found):
-            kept[read.namespace(obj), read.name(obj) or f"#{place}"] = obj
-        return found
+        recorded = self._objects.setdefault(kind, {})
+        for index, obj in enumerate(objects):
+            recorded[read.namespace(obj), read.name(obj) or f"#{index}"] = obj
+        return objects
 
     async def logs(
         self,
@@ -56,7 +56,7 @@ class RecordingCluster(ReadOnly):
         tail_lines: int = 200,
         limit_bytes: int = 262_144,
     ) -> str:
-        """Passed on and kept."""
+        """Read and record a log."""
         text = await self._cluster.logs(
             namespace, pod, container, previous=previous, tail_lines=tail_lines, limit_bytes=limit_bytes
         )
@@ -64,11 +64,11 @@ class RecordingCluster(ReadOnly):
         return text
 
     async def offers(self, kind: Kind, subresource: str | None = None, *, fresh: bool = False) -> bool:
-        """Passed on."""
+        """Return True if the wrapped cluster serves the resource."""
         return await self._cluster.offers(kind, subresource, fresh=fresh)
 
     async def custom_kinds(self) -> Sequence[Kind]:
-        """Passed on; none where the cluster behind it cannot say."""
+        """Return the wrapped cluster's custom kinds, if it supports discovery."""
         return await self._cluster.custom_kinds() if isinstance(self._cluster, Extended) else ()
 
 
@@ -80,14 +80,14 @@ class RecordingMetrics:
         self.answers: dict[str, list[Series]] = {}
 
     async def query(self, query: Query, at: datetime) -> list[Series]:
-        """Passed on and kept."""
-        return self._kept(query, await self._metrics.query(query, at))
+        """Run and record an instant query."""
+        return self._record(query, await self._metrics.query(query, at))
 
     async def query_range(self, query: Query, start: datetime, end: datetime, step_seconds: int) -> list[Series]:
-        """Passed on and kept."""
-        return self._kept(query, await self._metrics.query_range(query, start, end, step_seconds))
+        """Run and record a range query."""
+        return self._record(query, await self._metrics.query_range(query, start, end, step_seconds))
 
-    def _kept(self, query: Query, series: list[Series]) -> list[Series]:
-        known = self.answers.setdefault(query.name, [])
-        known += [one for one in series if all(one.labels != other.labels for other in known)]
+    def _record(self, query: Query, series: list[Series]) -> list[Series]:
+        recorded = self.answers.setdefault(query.name, [])
+        recorded += [item for item in series if all(item.labels != other.labels for other in recorded)]
         return series

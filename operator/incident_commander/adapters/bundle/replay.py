@@ -1,4 +1,4 @@
-"""From a folder to evidence: the same gathering as from a live cluster."""
+"""Evidence collection from a bundle, using the same code as for a live cluster."""
 
 from __future__ import annotations
 
@@ -26,15 +26,15 @@ def read_evidence(
     namespace: str | None = None,
     limits: Limits = RECORDED_LIMITS,
 ) -> Evidence:
-    """Everything that a bundle holds, as of its ``capturedAt``; without a ``target``, about its own, if it names any.
+    """Collect a bundle's evidence as of its capture time. ``target`` defaults to the bundle's target.
 
-    ``namespace`` narrows it to one. Raises ``BundleError`` when there is no bundle; a bundle with broken or
-    missing files gives evidence that names them as gaps.
+    ``namespace`` restricts the scope. Corrupt or missing files become gaps. Raises ``BundleError`` if the path is not a
+    bundle.
     """
     bundle = recorded if isinstance(recorded, Bundle) else Bundle(recorded)
-    found: list[Evidence] = []
+    results: list[Evidence] = []
 
-    async def gathered() -> None:
+    async def collect() -> None:
         evidence = await gather(
             target or bundle.target,
             cluster=BundleCluster(bundle),
@@ -46,33 +46,33 @@ def read_evidence(
             recording=bundle,
         )
         partial = tuple(dict.fromkeys((*evidence.partial, *bundle.cut_off)))
-        found.append(replace(evidence, partial=partial, namespace=namespace or _captured_of(bundle, evidence)))
+        results.append(replace(evidence, partial=partial, namespace=namespace or _get_sole_namespace(bundle, evidence)))
 
-    # What ``asyncio.run`` returns it writes out in full as well, unseen, when it puts the signal handler back: with all
-    # evidence that takes a tenth of a diagnosis.
-    asyncio.run(gathered())
-    return found[0]
+    # ``asyncio.run`` builds a repr of the result when it restores the signal handler. Returning the evidence that way
+    # would add a tenth to the diagnosis time.
+    asyncio.run(collect())
+    return results[0]
 
 
-def _captured_of(bundle: Bundle, evidence: Evidence) -> str | None:
-    """The one namespace that a bundle says it is of, so that it is diagnosed as that namespace is.
+def _get_sole_namespace(bundle: Bundle, evidence: Evidence) -> str | None:
+    """Return the bundle's only captured namespace.
 
-    None where it is of several, or has pods of others than that and what every namespace lives on.
+    Return None if there are several, or if it has pods outside that namespace and kube-system.
     """
-    places = {fields.namespace(pod) for pod in evidence.of(kinds.POD)} - {SYSTEM}
+    namespaces = {fields.namespace(pod) for pod in evidence.of(kinds.POD)} - {SYSTEM}
     captured = bundle.captured_namespaces
-    return next(iter(captured)) if len(captured) == 1 and places <= captured else None
+    return next(iter(captured)) if len(captured) == 1 and namespaces <= captured else None
 
 
 class _StoppedClock:
-    """``ports.Clock``: it is always the time of the capture."""
+    """``ports.Clock`` fixed at the capture time."""
 
     def __init__(self, at: datetime) -> None:
         self._at = at
 
     def now(self) -> datetime:
-        """The time of the capture."""
+        """Return the capture time."""
         return self._at
 
     async def sleep(self, seconds: float) -> None:
-        """Does not wait."""
+        """Return immediately."""

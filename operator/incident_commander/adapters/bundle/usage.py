@@ -1,4 +1,4 @@
-"""What containers use now, as metrics-server tells it, where nobody has Prometheus: ``kubectl get podmetrics -o json``.
+"""Container memory usage from metrics-server, for clusters without Prometheus: ``kubectl get podmetrics -o json``.
 
 https://github.com/kubernetes/metrics/blob/master/pkg/apis/metrics/v1beta1/types.go
 """
@@ -12,18 +12,18 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Series
 
 USAGE = "pods.metrics.k8s.io.json"
-"""Among the objects."""
+"""The file name under ``objects/``."""
 MEMORY = "container_memory_working_set_bytes"
-"""What cAdvisor calls the same."""
+"""The equivalent cAdvisor metric."""
 
 
 def memory_of(path: str, content: bytes) -> list[Series]:
-    """One series with one point for each container. Raises ``Broken``."""
-    return list(_measured(json_of(path, content)))
+    """Return a series with one point for each container. Raises ``Broken``."""
+    return list(_iter_memory_series(json_of(path, content)))
 
 
-def _measured(found: object) -> Iterator[Series]:
-    for pod in fields.items(found, "items"):
+def _iter_memory_series(pod_metrics: object) -> Iterator[Series]:
+    for pod in fields.items(pod_metrics, "items"):
         at = fields.moment(pod, "timestamp")
         for container in fields.items(pod, "containers") if at is not None else ():
             used = fields.quantity(container, "usage", "memory")

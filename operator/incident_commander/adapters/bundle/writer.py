@@ -1,4 +1,4 @@
-"""Writes a bundle: all of it or nothing, over nothing, and without secrets."""
+"""Atomic writing of redacted bundles. Existing paths are never overwritten."""
 
 from __future__ import annotations
 
@@ -33,12 +33,12 @@ from incident_commander.evidence.versions import to_json
 from incident_commander.ports import LogPlace, Object, Series, Version
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.:-]{0,252}")
-"""What may become the name of a file."""
+"""Names that are safe as file names."""
 
 
 @dataclass(frozen=True, slots=True)
 class Record:
-    """What was answered. ``gaps``: what was asked and not answered. ``alerts`` None: Alertmanager was not asked."""
+    """The captured data. ``gaps`` lists failed reads. ``alerts`` is None if Alertmanager was not queried."""
 
     captured_at: datetime
     namespaces: Sequence[str]
@@ -54,7 +54,7 @@ class Record:
 
 
 def recorded(cluster: RecordingCluster, metrics: RecordingMetrics | None, **about: Any) -> Record:
-    """What two recorders kept. ``about``: the other fields."""
+    """Build a Record from the recorders. ``about`` supplies the remaining fields."""
     return Record(
         objects=dict(cluster.answers()),
         logs=cluster.logs_read,
@@ -66,10 +66,10 @@ def recorded(cluster: RecordingCluster, metrics: RecordingMetrics | None, **abou
 def write_bundle(directory: Path, record: Record, redactor: Redactor) -> None:
     """Write ``record`` as the new folder ``directory``.
 
-    Raises ``BundleError`` when something is there already, or when it cannot be written; then nothing is left.
+    Raises ``BundleError`` if the path exists or writing fails, leaving no partial output.
     """
     if os.path.lexists(directory):
-        raise BundleError(f"{directory}: something of that name is there already")
+        raise BundleError(f"{directory}: already exists")
     parent = directory.parent
     if not parent.is_dir():
         raise BundleError(f"{parent}: there is no such folder")
@@ -78,9 +78,9 @@ def write_bundle(directory: Path, record: Record, redactor: Redactor) -> None:
     except OSError as error:
         raise BundleError(f"{parent}: {error.strerror}") from error
     try:
-        _fill(partial, record, redactor)
+        _write_contents(partial, record, redactor)
         if os.path.lexists(directory):
-            raise BundleError(f"{directory}: something of that name has come to be there meanwhile")
+            raise BundleError(f"{directory}: was created by another process during the capture")
         partial.rename(directory)
     except OSError as error:
         raise BundleError(f"{directory}: {error.strerror}") from error
@@ -88,32 +88,32 @@ def write_bundle(directory: Path, record: Record, redactor: Redactor) -> None:
         shutil.rmtree(partial, ignore_errors=True)
 
 
-def _fill(root: Path, record: Record, redactor: Redactor) -> None:
+def _write_contents(root: Path, record: Record, redactor: Redactor) -> None:
     for kind, objects in record.objects.items():
         items = [redact_object(kind, obj, redactor) for obj in objects]
         _write(root, objects_path(kind), {"apiVersion": "v1", "kind": "List", "items": items})
-    for place, text in record.logs.items():
-        names = (place.namespace, place.pod, place.container)
+    for source, text in record.logs.items():
+        names = (source.namespace, source.pod, source.container)
         if all(_NAME.fullmatch(name) for name in names):
             lines = "\n".join(redactor.lines(text.split("\n")))
-            _write(root, log_path(place), lines)
+            _write(root, log_path(source), lines)
     for name, series in record.series.items():
         if _NAME.fullmatch(name):
-            _write(root, f"{METRICS}/{name}.json", _answer(series, redactor))
+            _write(root, f"{METRICS}/{name}.json", _build_prometheus_response(series, redactor))
     if record.alerts is not None:
         _write(root, ALERTS, [redact_value(dict(alert), redactor) for alert in record.alerts])
     if record.versions:
-        # Redacted when they were remembered; by a later version's rules once more.
+        # Redact again, because the rules may have changed since the versions were stored.
         _write(root, CHANGES, [redact_value(to_json(version), redactor) for version in record.versions])
     for name, text in record.notes.items():
         if _NAME.fullmatch(name):
             _write(root, f"{EXTRA}/{name}.txt", "\n".join(redactor.lines(text.split("\n"))))
-    # Last: a folder without it was not finished.
+    # The manifest is written last and marks the bundle as complete.
     _write(root, MANIFEST, _manifest(record, redactor))
 
 
 def _manifest(record: Record, redactor: Redactor) -> dict[str, Any]:
-    found: dict[str, Any] = {
+    manifest: dict[str, Any] = {
         "version": VERSION,
         "capturedAt": format_time(record.captured_at),
         "namespaces": list(record.namespaces),
@@ -122,21 +122,21 @@ def _manifest(record: Record, redactor: Redactor) -> dict[str, Any]:
     }
     if record.target is not None:
         target = record.target
-        found["target"] = {"apiVersion": target.api_version, "kind": target.kind, "name": target.name}
+        manifest["target"] = {"apiVersion": target.api_version, "kind": target.kind, "name": target.name}
         if target.namespace:
-            found["target"]["namespace"] = target.namespace
+            manifest["target"]["namespace"] = target.namespace
         if target.uid:
-            found["target"]["uid"] = target.uid
-    return found
+            manifest["target"]["uid"] = target.uid
+    return manifest
 
 
-def _answer(series: Sequence[Series], redactor: Redactor) -> dict[str, Any]:
+def _build_prometheus_response(series: Sequence[Series], redactor: Redactor) -> dict[str, Any]:
     result = [
         {
-            "metric": {key: redactor.text(text) for key, text in one.labels.items()},
-            "values": [[at, repr(value)] for at, value in one.points],
+            "metric": {key: redactor.text(text) for key, text in item.labels.items()},
+            "values": [[at, repr(value)] for at, value in item.points],
         }
-        for one in series
+        for item in series
     ]
     return {"status": "success", "data": {"resultType": "matrix", "result": result}}
 

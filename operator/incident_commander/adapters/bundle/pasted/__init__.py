@@ -1,1 +1,1 @@
-"""What people copy from a terminal or a chat: output of kubectl and logs, one after the other, as a bundle."""
+"""Conversion of pasted kubectl output and logs into a bundle."""

@@ -15,29 +15,29 @@ from incident_commander.api.kinds import Kind
 from incident_commander.ports import Object
 
 APPLICATION = Kind("argoproj.io", "v1alpha1", "applications", "Application")
-_PLACE = "argocd"
+_DEFAULT_NAMESPACE = "argocd"
 _CONDITIONS, _RESOURCES = (
     re.compile(r"CONDITION +MESSAGE\b"),
     re.compile(r"(?:TIMESTAMP +)?GROUP +KIND +NAMESPACE +NAME\b"),
 )
 _DONE = re.compile(r"\b(?:unchanged|configured|created|pruned|replaced|serverside-applied|patched|ignored)\b[^:]*$")
-"""How the messages end of what was applied."""
+"""The end of a message for a successfully synced resource."""
 
 
 def described(root: Node, lines: Sequence[str]) -> Object | None:
-    """None for what is described in another way."""
+    """Parse ``argocd app get`` output, or return None for other output."""
     if "Sync Status" not in root or "Health Status" not in root:
         return None
-    place, _, name = root["Name"].rpartition("/")
-    resources = list(_resources(columns(_below(lines, _RESOURCES))))
-    failed = [one for one in resources if one["status"] == "SyncFailed"]
+    namespace, _, name = root["Name"].rpartition("/")
+    resources = list(_parse_resources(columns(_find_table(lines, _RESOURCES))))
+    failed = [resource for resource in resources if resource["status"] == "SyncFailed"]
     conditions = [
         {
             "type": row["CONDITION"],
             "message": row["MESSAGE"],
             "lastTransitionTime": written(row.get("LAST TRANSITION", "")),
         }
-        for row in table(_below(lines, _CONDITIONS))
+        for row in table(_find_table(lines, _CONDITIONS))
         if row.keys() >= {"CONDITION", "MESSAGE"}
     ]
     status: Object = {
@@ -50,17 +50,19 @@ def described(root: Node, lines: Sequence[str]) -> Object | None:
         status["operationState"] = {"phase": phase, "message": message, "syncResult": {"resources": failed}}
     spec: Object = {"destination": {"server": root["Server"], "namespace": root["Namespace"]}}
     spec["source"] = {"repoURL": root["Repo"], "path": root["Path"], "targetRevision": root["Target"]}
-    return APPLICATION.body(metadata={"name": name, "namespace": place or _PLACE}, spec=spec, status=status)
+    return APPLICATION.body(
+        metadata={"name": name, "namespace": namespace or _DEFAULT_NAMESPACE}, spec=spec, status=status
+    )
 
 
-def _below(lines: Sequence[str], heading: re.Pattern[str]) -> Sequence[str]:
-    """The table that begins with a heading, up to an empty line."""
+def _find_table(lines: Sequence[str], heading: re.Pattern[str]) -> Sequence[str]:
+    """Return the lines from a table's heading to the next blank line."""
     start = next((n for n, line in enumerate(lines) if heading.match(line)), len(lines))
     end = next((n for n in range(start, len(lines)) if not lines[n]), len(lines))
     return lines[start:end]
 
 
-def _resources(rows: Sequence[Mapping[str, str]]) -> Iterator[Object]:
+def _parse_resources(rows: Sequence[Mapping[str, str]]) -> Iterator[Object]:
     for row in rows:
         message = row.get("MESSAGE", "")
         refused = bool(message) and row.get("STATUS") != "Synced" and not _DONE.search(message)
@@ -69,13 +71,17 @@ def _resources(rows: Sequence[Mapping[str, str]]) -> Iterator[Object]:
 
 
 def listed(rows: Sequence[Mapping[str, str]]) -> list[Object]:
-    """``NAME CLUSTER NAMESPACE PROJECT STATUS HEALTH SYNCPOLICY CONDITIONS``: the namespace is that of its target."""
-    found = []
+    """Parse ``argocd app list`` rows. The NAMESPACE column is the destination namespace."""
+    applications = []
     for row in rows:
-        place, _, name = row.get("NAME", "").rpartition("/")
-        types = [one for one in row.get("CONDITIONS", "").split(",") if one not in ("", "<none>")]
+        namespace, _, name = row.get("NAME", "").rpartition("/")
+        types = [condition for condition in row.get("CONDITIONS", "").split(",") if condition not in ("", "<none>")]
         status: Object = {"sync": {"status": row.get("STATUS", "")}, "health": {"status": row.get("HEALTH", "")}}
-        status["conditions"] = [{"type": one.partition("(")[0]} for one in types]
+        status["conditions"] = [{"type": condition.partition("(")[0]} for condition in types]
         spec = {"destination": {"namespace": row.get("NAMESPACE", "")}}
-        found.append(APPLICATION.body(metadata={"name": name, "namespace": place or _PLACE}, spec=spec, status=status))
-    return found
+        applications.append(
+            APPLICATION.body(
+                metadata={"name": name, "namespace": namespace or _DEFAULT_NAMESPACE}, spec=spec, status=status
+            )
+        )
+    return applications

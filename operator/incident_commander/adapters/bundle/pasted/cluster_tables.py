@@ -1,6 +1,6 @@
-"""Rows of ``kubectl get`` about what pods are reached by, store things on, and share.
+"""Parsing of ``kubectl get`` rows for networking, storage and cluster resources.
 
-What the cells say is in
+The columns are defined in
 https://github.com/kubernetes/kubernetes/blob/master/pkg/printers/internalversion/printers.go
 """
 
@@ -16,30 +16,32 @@ from incident_commander.ports import Object
 
 Row = Mapping[str, str]
 
-_NOTHING = frozenset(("", "<none>", "<unset>", "<nodes>"))
+_EMPTY_CELLS = frozenset(("", "<none>", "<unset>", "<nodes>"))
 _MORE = re.compile(r" \+ \d+ more\.*$")
 _QUOTA = re.compile(r"(?P<name>[\w./-]+): (?P<used>[\w.]+)/(?P<hard>[\w.]+)")
 _AVAILABLE = re.compile(r"(?P<status>True|False|Unknown)(?: \((?P<reason>\w+)\))?")
 
 
 def service(row: Row, _: datetime) -> Object:
-    """Without its ports: to which ones of the pods they lead is not printed."""
+    """Parse a Service row. Ports are omitted because the table lacks target ports."""
     spec: Object = {"type": row["TYPE"], "clusterIP": row["CLUSTER-IP"]}
     if "=" in row["SELECTOR"]:
-        spec["selector"] = dict(one.split("=", 1) for one in row["SELECTOR"].split(",") if "=" in one)
-    outside = [one for one in row["EXTERNAL-IP"].split(",") if one not in _NOTHING and one != "<pending>"]
+        spec["selector"] = dict(item.split("=", 1) for item in row["SELECTOR"].split(",") if "=" in item)
+    external = [item for item in row["EXTERNAL-IP"].split(",") if item not in _EMPTY_CELLS and item != "<pending>"]
     if row["TYPE"] == "ExternalName":
-        return {"spec": spec | {"externalName": "".join(outside)}}
+        return {"spec": spec | {"externalName": "".join(external)}}
     if row["TYPE"] != "LoadBalancer":
         return {"spec": spec}
-    served = [address(one) for one in outside]
-    return {"spec": spec, "status": {"loadBalancer": {"ingress": served} if served else {}}}
+    ingress = [address(item) for item in external]
+    return {"spec": spec, "status": {"loadBalancer": {"ingress": ingress} if ingress else {}}}
 
 
 def endpoints(row: Row, _: datetime) -> Object:
-    """``10.1.0.4:8080,10.1.0.5:8080 + 3 more...``."""
-    said = _MORE.sub("", row["ENDPOINTS"])
-    pairs = [one.rpartition(":") for one in said.split(",") if one not in _NOTHING and ":" in one]
+    """Parse an Endpoints row such as ``10.1.0.4:8080,10.1.0.5:8080 + 3 more...``."""
+    cell = _MORE.sub("", row["ENDPOINTS"])
+    pairs = [
+        endpoint.rpartition(":") for endpoint in cell.split(",") if endpoint not in _EMPTY_CELLS and ":" in endpoint
+    ]
     ports = dict.fromkeys(number(port) for _, _, port in pairs)
     return {
         "subsets": [
@@ -53,26 +55,26 @@ def endpoints(row: Row, _: datetime) -> Object:
 
 
 def endpoint_slice(row: Row, _: datetime) -> Object:
-    """Whose it is, its name tells: the Service's, and five characters that Kubernetes adds."""
-    addresses = [one for one in _MORE.sub("", row["ENDPOINTS"]).split(",") if one not in _NOTHING]
-    ports = [{"port": int(one)} for one in row["PORTS"].split(",") if one.isdecimal()]
+    """Parse an EndpointSlice row, deriving the Service from the generated name."""
+    addresses = [item for item in _MORE.sub("", row["ENDPOINTS"]).split(",") if item not in _EMPTY_CELLS]
+    ports = [{"port": int(item)} for item in row["PORTS"].split(",") if item.isdecimal()]
     owner = row["NAME"].rpartition("/")[2].rpartition("-")[0]
     return {
         "metadata": {"labels": {"kubernetes.io/service-name": owner}},
         "addressType": row["ADDRESSTYPE"],
-        "endpoints": [{"addresses": [one], "conditions": {"ready": True}} for one in addresses],
+        "endpoints": [{"addresses": [item], "conditions": {"ready": True}} for item in addresses],
         "ports": ports,
     }
 
 
 def claim(row: Row, _: datetime) -> Object:
-    """What it asked for is not printed, only what it got."""
+    """Parse a PersistentVolumeClaim row. The requested size is not shown."""
     spec = {"volumeName": row["VOLUME"], "storageClassName": row["STORAGECLASS"]}
     return {"spec": {key: value for key, value in spec.items() if value}, "status": {"phase": row["STATUS"]}}
 
 
 def volume(row: Row, _: datetime) -> Object:
-    """One that is released keeps the name of its claim."""
+    """Parse a PersistentVolume row. A Released volume still names its claim."""
     spec: Object = {
         "storageClassName": row["STORAGECLASS"],
         "capacity": {"storage": row["CAPACITY"]},
@@ -80,13 +82,13 @@ def volume(row: Row, _: datetime) -> Object:
         "persistentVolumeReclaimPolicy": row["RECLAIM POLICY"],
     }
     if row["CLAIM"]:
-        place, _slash, name = row["CLAIM"].partition("/")
-        spec["claimRef"] = {"namespace": place, "name": name}
+        claim_namespace, _slash, name = row["CLAIM"].partition("/")
+        spec["claimRef"] = {"namespace": claim_namespace, "name": name}
     return {"spec": spec, "status": {"phase": row["STATUS"], "reason": row["REASON"]}}
 
 
 def storage_class(row: Row, _: datetime) -> Object:
-    """``gp2 (default)``."""
+    """Parse a StorageClass row, including the marker in ``gp2 (default)``."""
     default = {"storageclass.kubernetes.io/is-default-class": "true"} if row["NAME"].endswith(" (default)") else {}
     return {
         "metadata": {"name": row["NAME"].partition(" ")[0].rpartition("/")[2], "annotations": default},
@@ -98,25 +100,25 @@ def storage_class(row: Row, _: datetime) -> Object:
 
 
 def quota(row: Row, _: datetime) -> Object:
-    """``pods: 10/10, requests.cpu: 1/4``: used, and allowed."""
+    """Parse a ResourceQuota row with used/hard pairs such as ``pods: 10/10``."""
     rows = list(_QUOTA.finditer(f"{row['REQUEST']}, {row['LIMIT']}"))
-    hard, used = ({one["name"]: one[key] for one in rows} for key in ("hard", "used"))
+    hard, used = ({match["name"]: match[key] for match in rows} for key in ("hard", "used"))
     return {"spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
 
 
 def namespace(row: Row, _: datetime) -> Object:
-    """Whether it is being deleted."""
+    """Parse a Namespace row."""
     return {"status": {"phase": row["STATUS"]}}
 
 
 def api_service(row: Row, _: datetime) -> Object:
-    """``False (MissingEndpoints)``. Those that the API server answers for itself are ``Local``."""
-    place, _slash, name = row["SERVICE"].partition("/")
-    found = _AVAILABLE.match(row["AVAILABLE"])
+    """Parse an APIService row. Built-in APIs show ``Local`` instead of a Service."""
+    service_namespace, _slash, name = row["SERVICE"].partition("/")
+    match = _AVAILABLE.match(row["AVAILABLE"])
     version, _dot, group = row["NAME"].rpartition("/")[2].partition(".")
     spec: Object = {"group": group, "version": version}
-    condition = {"type": "Available", **found.groupdict("")} if found is not None else {}
+    condition = {"type": "Available", **match.groupdict("")} if match is not None else {}
     return {
-        "spec": spec | ({"service": {"namespace": place, "name": name}} if name else {}),
+        "spec": spec | ({"service": {"namespace": service_namespace, "name": name}} if name else {}),
         "status": {"conditions": [condition] if condition else []},
     }

@@ -1,4 +1,4 @@
-"""Commands of kubectl that stand above what they printed: whose it is, where it does not say so itself."""
+"""Parsing of pasted command lines, which identify the output that follows them."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from itertools import takewhile
 from incident_commander.adapters.bundle.pasted.plain import straight
 
 _ARROWS = "\u276f\u279c\u03bb\u2717"
-"""What prompts end with besides ``$``, ``#``, ``%`` and ``>``."""
+"""Prompt terminators other than ``$``, ``#``, ``%`` and ``>``."""
 _BEFORE = rf"(?:^|[$#%>{_ARROWS}] *|{_ARROWS[1]} +\S+ +(?:git:\S+ +)?)"
-"""The beginning of a line, or the end of a prompt; that of Oh My Zsh goes on with a folder and a branch."""
+"""The start of a line or the end of a prompt, including Oh My Zsh's directory and branch."""
 _KUBECTL = re.compile(
     rf"(?:{_BEFORE}|^\++ )(?:sudo |watch (?:-\S+ (?:\d+ )?)*)*(?:[\w.~/\\-]*[/\\])?"
     r"(?:(?:microk8s[ .]|k3s |minikube )?kubectl|kubecolor|oc|k)(?:\.exe)? (?P<rest>.+)"
@@ -23,7 +23,7 @@ _TOOL = re.compile(
     r"(?P<rest>(?: .*)?)$"
 )
 _TOOLS = ("flux ", "argocd ", "helm ")
-_ASKED = {
+_KUBECTL_EQUIVALENTS = {
     "flux get": "get",
     "argocd app get": "describe applications.argoproj.io",
     "argocd app list": "get applications.argoproj.io",
@@ -33,7 +33,7 @@ _ASKED = {
     "helm list": "get releases.helm.sh",
     "helm ls": "get releases.helm.sh",
 }
-"""How kubectl would be asked for the same."""
+"""The equivalent kubectl arguments for each tool's command."""
 _SOURCES = {
     "git": "gitrepositories",
     "helm": "helmrepositories",
@@ -44,23 +44,22 @@ _SOURCES = {
     "policy": "imagepolicies",
     "update": "imageupdateautomations",
 }
-"""What stands behind ``flux get sources`` and ``flux get images``."""
-_PROGRAMS = ("kubectl", "k ", "oc ", "kubecolor", ".exe ")
-"""One of these is in each such line: a log has millions of others."""
+"""Resources by subcommand of ``flux get sources`` and ``flux get images``."""
+_KUBECTL_NAMES = ("kubectl", "k ", "oc ", "kubecolor", ".exe ")
+"""A cheap prefilter that avoids running the regex on every log line."""
 _SHORTENED = re.compile(r"(?<!\S)--(?=\w\b)")
-"""An option of one letter, whose dash an editor made longer."""
+"""The dash of a short option that an editor turned into a long dash."""
 _JOINED = re.compile(r"(?<!\S)(-[nlo])(?=[^\s=])")
 """An option with its value: ``-nshop``."""
 _VERBS = frozenset(("get", "describe", "logs", "events"))
-_OTHER = re.compile(
+_OTHER_PROMPT = re.compile(
     r"\++ (?:helm|kubectl) |"
     rf"[${_ARROWS}](?: .*)?$|\[?[\w.-]+@[\w.:~/-]+(?: [\w~/.-]+\]?)?[$#%>](?: .*)?$|(?:PS )?[A-Z]:\\[^>]*>"
 )
-"""A prompt with a command of another program, or with none. Of what a shell traces only what speaks to the cluster:
-programs have such lines in their logs."""
-_PROMPT = 120
+"""A prompt with any other command or none. Only helm and kubectl shell traces match, since logs contain others."""
+_MAX_PROMPT_LENGTH = 120
 """Characters of a prompt, at most."""
-_LONGEST = 1000
+_MAX_LINE_LENGTH = 1000
 _WITH_VALUE = frozenset(
     [
         "-n",
@@ -98,7 +97,7 @@ _FILTER = re.compile(r"\b(?:[ef]?grep|rg|awk|sed|head|tail|findstr|select-string
 
 @dataclass(frozen=True, slots=True)
 class Command:
-    """What ``kubectl VERB ...`` was asked. Empty is what it does not say."""
+    """A parsed ``kubectl VERB ...`` command. Omitted arguments are empty."""
 
     verb: str = ""
     kind: str = ""
@@ -108,14 +107,14 @@ class Command:
     container: str = ""
     previous: bool = False
     narrowed: bool = False
-    """Whether only a part was asked for: by name, label or field, or through a filter."""
+    """Whether a name, selector or pipe filtered the output."""
     labels: tuple[str, ...] = ()
-    """Those that have columns of their own: ``-L app``."""
+    """Labels shown as columns with ``-L``."""
     home: str = ""
-    """The namespace that another program looks at when it is told none."""
+    """The tool's default namespace, such as flux-system."""
     selector: str = ""
     output: str = ""
-    """What stands behind ``-o``."""
+    """The value of ``-o``."""
     visited: Command | None = None
     """The pod or workload of ``exec`` and ``top pod``, which print no objects."""
 
@@ -126,72 +125,75 @@ class Command:
 
 
 def command_in(line: str) -> Command | None:
-    """The command in a line, an empty one where it is not of kubectl; None where there is no prompt either."""
-    if len(line) > _LONGEST or not line or line[0].isspace():
+    """Parse the command in a line. Return an empty Command for unsupported commands, or None without a prompt."""
+    if len(line) > _MAX_LINE_LENGTH or not line or line[0].isspace():
         return None
-    found = _KUBECTL.search(line) if any(name in line for name in _PROGRAMS) else None
-    if found is not None and found.start() < _PROMPT:
-        asked, _, piped = straight(found["rest"]).partition("|")
-        typed = _SHORTENED.sub("-", asked)
-        command = _parsed(_words(_JOINED.sub(r"\1 ", typed)))
+    match = _KUBECTL.search(line) if any(name in line for name in _KUBECTL_NAMES) else None
+    if match is not None and match.start() < _MAX_PROMPT_LENGTH:
+        arguments, _, piped = straight(match["rest"]).partition("|")
+        typed = _SHORTENED.sub("-", arguments)
+        command = _parse_arguments(_split_arguments(_JOINED.sub(r"\1 ", typed)))
         if command.verb in _VERBS:
             return replace(command, narrowed=True) if _FILTER.search(piped) else command
         visits = command.verb in ("exec", "rsh") or (command.verb == "top" and command.kind in ("po", "pod", "pods"))
-        if visits and command.name and (_OTHER.match(line) or " -- " in typed):  # else it may be a sentence
+        if visits and command.name and (_OTHER_PROMPT.match(line) or " -- " in typed):  # else it may be a sentence
             return Command(visited=command)
     tool = _TOOL.search(line) if any(name in line for name in _TOOLS) else None
-    if tool is not None and tool.start() < _PROMPT:
-        words = _plain(_words(straight(tool["rest"]).partition("|")[0]))
+    if tool is not None and tool.start() < _MAX_PROMPT_LENGTH:
+        tokens = _resolve_flux_kind(_split_arguments(straight(tool["rest"]).partition("|")[0]))
         home = "flux-system" if tool["asked"].startswith("flux") else ""
-        return replace(_parsed([*_ASKED[tool["asked"]].split(), *words]), home=home)
-    return Command() if _OTHER.match(line) else None
+        return replace(_parse_arguments([*_KUBECTL_EQUIVALENTS[tool["asked"]].split(), *tokens]), home=home)
+    return Command() if _OTHER_PROMPT.match(line) else None
 
 
-def _plain(words: list[str]) -> list[str]:
-    """``sources git`` is a kind."""
+def _resolve_flux_kind(words: list[str]) -> list[str]:
+    """Replace a Flux subcommand such as ``sources git`` with its resource name."""
     if len(words) > 1 and words[0] in ("source", "sources", "image", "images"):
         return [_SOURCES.get(words[1], words[1]), *words[2:]]
     return words
 
 
-def _words(text: str) -> list[str]:
+def _split_arguments(text: str) -> list[str]:
     try:
         return shlex.split(text, comments=True)
     except ValueError:
         return text.split()
 
 
-def _parsed(words: list[str]) -> Command:
-    """``logs`` and ``exec`` take ``POD`` or ``TYPE/NAME``; ``-f`` of ``logs`` is ``--follow``, and has no value.
+def _parse_arguments(tokens: list[str]) -> Command:
+    """Parse kubectl arguments.
 
-    ``pkg/cmd/logs/logs.go`` and ``pkg/cmd/exec/exec.go`` in https://github.com/kubernetes/kubectl
+    ``logs`` and ``exec`` take ``POD`` or ``TYPE/NAME``, and ``logs -f`` takes no value. See ``pkg/cmd/logs/logs.go``
+    and ``pkg/cmd/exec/exec.go`` in https://github.com/kubernetes/kubectl
     """
     options: dict[str, str] = {}
-    named: list[str] = []
-    rest = takewhile(lambda word: word != "--", words)
-    for word in rest:
-        key, equals, value = word.partition("=")
-        if not word.startswith("-"):
-            named.append(word)
-        elif equals or key not in _WITH_VALUE or (key == "-f" and "logs" in named):
+    positional: list[str] = []
+    rest = takewhile(lambda token: token != "--", tokens)
+    for token in rest:
+        key, equals, value = token.partition("=")
+        if not token.startswith("-"):
+            positional.append(token)
+        elif equals or key not in _WITH_VALUE or (key == "-f" and "logs" in positional):
             options[key] = value
         else:
             options[key] = next(rest, "")
-    verb, *about = named[1:] if named[:2] == ["adm", "top"] else named or [""]
+    verb, *operands = positional[1:] if positional[:2] == ["adm", "top"] else positional or [""]
     if verb in ("logs", "exec", "rsh"):
-        kind, slash, name = (about[0] if about else "").rpartition("/")
-        about = [kind if slash else "pod", name, *about[1:]]
-    elif about and "/" in about[0]:
-        about = about[0].split("/", 1)
+        kind, slash, name = (operands[0] if operands else "").rpartition("/")
+        operands = [kind if slash else "pod", name, *operands[1:]]
+    elif operands and "/" in operands[0]:
+        operands = operands[0].split("/", 1)
     return Command(
         verb=verb,
-        kind=about[0] if about else "",
-        name=about[1] if len(about) > 1 else "",
+        kind=operands[0] if operands else "",
+        name=operands[1] if len(operands) > 1 else "",
         namespace=options.get("-n", options.get("--namespace", "")),
-        container=options.get("-c", options.get("--container", about[2] if verb == "logs" and len(about) > 2 else "")),
+        container=options.get(
+            "-c", options.get("--container", operands[2] if verb == "logs" and len(operands) > 2 else "")
+        ),
         labels=tuple(filter(None, options.get("-L", options.get("--label-columns", "")).split(","))),
         selector=options.get("-l", options.get("--selector", "")),
         output=options.get("-o", options.get("--output", "")),
         previous="-p" in options or "--previous" in options,
-        narrowed=len(about) > 1 or not options.keys().isdisjoint(("-l", "--selector", "--field-selector", "--for")),
+        narrowed=len(operands) > 1 or not options.keys().isdisjoint(("-l", "--selector", "--field-selector", "--for")),
     )

@@ -1,4 +1,4 @@
-"""Containers and volumes of a description, as the API has them.
+"""Parsing of containers and volumes in ``kubectl describe`` output.
 
 The form is that of ``describeContainers`` and ``describeVolumes`` in
 https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/describe/describe.go
@@ -32,85 +32,85 @@ _PROBES = {"Liveness": "livenessProbe", "Readiness": "readinessProbe", "Startup"
 
 
 def container(node: Node) -> Object:
-    """What its spec says."""
-    found: Object = {"name": node.key, "image": node["Image"]}
+    """Parse a container's spec."""
+    spec: Object = {"name": node.key, "image": node["Image"]}
     ports = _PORT.findall(node["Ports"] or node["Port"])
     if ports:
-        found["ports"] = [
+        spec["ports"] = [
             {"containerPort": number(n), "protocol": p, **({"name": name} if name else {})} for n, p, name in ports
         ]
     for key, title in (("command", "Command"), ("args", "Args")):
-        if given := [below.line.strip() for below in node.under(title)]:
-            found[key] = given
+        if values := [child.line.strip() for child in node.under(title)]:
+            spec[key] = values
     resources = {
-        key: {below.key: below.value for below in node.under(title)}
+        key: {child.key: child.value for child in node.under(title)}
         for key, title in (("limits", "Limits"), ("requests", "Requests"))
         if title in node
     }
     if resources:
-        found["resources"] = resources
-    found |= {key: probe(node[title]) for title, key in _PROBES.items() if title in node}
-    if env := [_variable(below) for below in node.under("Environment") if below.key]:
-        found["env"] = env
-    sources = (_FROM.fullmatch(below.line.strip()) for below in node.under("Environment Variables from"))
-    if env_from := [_source(one) for one in sources if one is not None]:
-        found["envFrom"] = env_from
-    mounts = (_MOUNT.fullmatch(below.line.strip()) for below in node.under("Mounts"))
-    if mounted := [_mount(one) for one in mounts if one is not None]:
-        found["volumeMounts"] = mounted
-    return found
+        spec["resources"] = resources
+    spec |= {key: probe(node[title]) for title, key in _PROBES.items() if title in node}
+    if env := [_parse_env_var(child) for child in node.under("Environment") if child.key]:
+        spec["env"] = env
+    sources = (_FROM.fullmatch(child.line.strip()) for child in node.under("Environment Variables from"))
+    if env_from := [_parse_env_source(match) for match in sources if match is not None]:
+        spec["envFrom"] = env_from
+    mounts = (_MOUNT.fullmatch(child.line.strip()) for child in node.under("Mounts"))
+    if mounted := [_parse_mount(match) for match in mounts if match is not None]:
+        spec["volumeMounts"] = mounted
+    return spec
 
 
 def status(node: Node) -> Object | None:
-    """What its status says; None where the kubelet has not reported any."""
+    """Parse a container's status, or return None if the kubelet has not reported one."""
     if "State" not in node and "Last State" not in node:
         return None
-    found: Object = {
+    result: Object = {
         "name": node.key,
         "image": node["Image"],
         "imageID": node["Image ID"],
         "ready": node["Ready"] == "True",
         "restartCount": number(node["Restart Count"]),
-        "state": _state(node.at("State")),
+        "state": _parse_state(node.at("State")),
     }
     if "Last State" in node:
-        found["lastState"] = _state(node.at("Last State"))
-    return found
+        result["lastState"] = _parse_state(node.at("Last State"))
+    return result
 
 
-def _state(node: Node | None) -> Object:
+def _parse_state(node: Node | None) -> Object:
     if node is None:
         return {}
-    told: Object = {"reason": node["Reason"], "message": node["Message"]}
+    details: Object = {"reason": node["Reason"], "message": node["Message"]}
     times = {"startedAt": written(node["Started"]), "finishedAt": written(node["Finished"])}
     name = node.value.lower()
     if name == "terminated":
         codes = {"exitCode": node["Exit Code"], "signal": node["Signal"]}
-        told |= {key: number(code) for key, code in codes.items() if code}
-    return {name: {key: value for key, value in {**told, **times}.items() if value not in ("", None)}}
+        details |= {key: number(code) for key, code in codes.items() if code}
+    return {name: {key: value for key, value in {**details, **times}.items() if value not in ("", None)}}
 
 
 def probe(text: str) -> Object:
-    """As ``DescribeProbe`` prints it: ``http-get http://:8080/healthz delay=0s timeout=1s period=10s ...``."""
-    found = _PROBE.fullmatch(text)
-    if found is None:
+    """Parse a probe such as ``http-get http://:8080/healthz delay=0s timeout=1s period=10s ...``."""
+    match = _PROBE.fullmatch(text)
+    if match is None:
         return {}
-    settings: Object = {key: int(value) for key, value in found.groupdict().items() if key != "how"}
-    action, _, what = found["how"].partition(" ")
+    settings: Object = {key: int(value) for key, value in match.groupdict().items() if key != "how"}
+    action, _, target = match["how"].partition(" ")
     if action == "exec":
-        return {"exec": {"command": what.strip("[]").split(" ")}, **settings}
-    if action == "http-get" and (url := _URL.fullmatch(what)) is not None:
-        asked = {"path": url["path"] or "/", "port": _port(url["port"] or ""), "scheme": url["scheme"].upper()}
-        return {"httpGet": asked | ({"host": url["host"]} if url["host"] else {}), **settings}
+        return {"exec": {"command": target.strip("[]").split(" ")}, **settings}
+    if action == "http-get" and (url := _URL.fullmatch(target)) is not None:
+        request = {"path": url["path"] or "/", "port": _parse_port(url["port"] or ""), "scheme": url["scheme"].upper()}
+        return {"httpGet": request | ({"host": url["host"]} if url["host"] else {}), **settings}
     if action == "tcp-socket":
-        return {"tcpSocket": {"port": _port(what.rpartition(":")[2])}, **settings}
+        return {"tcpSocket": {"port": _parse_port(target.rpartition(":")[2])}, **settings}
     if action == "grpc":
-        return {"grpc": {"port": _port(what.partition(":")[2].partition(" ")[0])}, **settings}
+        return {"grpc": {"port": _parse_port(target.partition(":")[2].partition(" ")[0])}, **settings}
     return settings
 
 
 def volume(node: Node) -> Object:
-    """The sources that a diagnosis looks at; of others the name."""
+    """Parse a volume. Only the name is kept for sources that diagnosis does not use."""
     kind = node["Type"].partition(" ")[0]
     optional = node["Optional"] == "true"
     sources: dict[str, Any] = {
@@ -124,28 +124,28 @@ def volume(node: Node) -> Object:
     return {"name": node.key, **sources.get(kind, {})}
 
 
-def _variable(node: Node) -> Object:
+def _parse_env_var(node: Node) -> Object:
     if (key := _KEY.match(node.value)) is not None:
         source = "secretKeyRef" if key["where"] == "in secret" else "configMapKeyRef"
-        chosen = {"name": key["name"], "key": key["key"], "optional": key["optional"] == "true"}
-        return {"name": node.key, "valueFrom": {source: chosen}}
+        reference = {"name": key["name"], "key": key["key"], "optional": key["optional"] == "true"}
+        return {"name": node.key, "valueFrom": {source: reference}}
     if (path := _FIELD.fullmatch(node.value)) is not None:
         return {"name": node.key, "valueFrom": {"fieldRef": {"apiVersion": path["version"], "fieldPath": path["path"]}}}
     return {"name": node.key, "value": "\n".join([node.value, *(below.line.strip() for below in node.below)])}
 
 
-def _source(found: re.Match[str]) -> Object:
-    chosen = {"name": found["name"], "optional": found["optional"] == "true"}
-    prefix = {"prefix": found["prefix"]} if found["prefix"] else {}
-    return {"configMapRef" if found["kind"] == "ConfigMap" else "secretRef": chosen, **prefix}
+def _parse_env_source(match: re.Match[str]) -> Object:
+    reference = {"name": match["name"], "optional": match["optional"] == "true"}
+    prefix = {"prefix": match["prefix"]} if match["prefix"] else {}
+    return {"configMapRef" if match["kind"] == "ConfigMap" else "secretRef": reference, **prefix}
 
 
-def _mount(found: re.Match[str]) -> Object:
-    flags = found["flags"].split(",")
+def _parse_mount(match: re.Match[str]) -> Object:
+    flags = match["flags"].split(",")
     paths = [flag.partition("=")[2].strip('"') for flag in flags if flag.startswith("path=")]
     return {
-        "mountPath": found["path"],
-        "name": found["name"],
+        "mountPath": match["path"],
+        "name": match["name"],
         "readOnly": "ro" in flags,
         **({"subPath": paths[0]} if paths else {}),
     }
@@ -155,15 +155,15 @@ _MODES = {"RWO": "ReadWriteOnce", "ROX": "ReadOnlyMany", "RWX": "ReadWriteMany",
 
 
 def access_modes(text: str) -> list[str]:
-    """``RWO,ROX``."""
+    """Expand abbreviated access modes such as ``RWO,ROX``."""
     return [_MODES.get(mode.strip(), mode.strip()) for mode in text.split(",") if mode.strip()]
 
 
-def _port(text: str) -> int | str:
+def _parse_port(text: str) -> int | str:
     return int(text[:6]) if text.isdecimal() else text
 
 
 def number(text: str) -> int:
-    """What a text begins with; 0 where that is no number."""
+    """Parse a leading integer, or return 0 if there is none."""
     digits = re.match(r"-?\d{1,18}", text)
     return int(digits[0]) if digits else 0

@@ -1,6 +1,6 @@
-"""The runs of a CronJob in tables, which show no owners.
+"""Inference of CronJob runs from names, since tables show no owners.
 
-A Job is called after its CronJob and the minute since 1970 for which it was due (``getJobName`` in
+A Job's name is its CronJob's name plus the scheduled Unix time in minutes (``getJobName`` in
 k8s.io/kubernetes/pkg/controller/cronjob).
 """
 
@@ -15,33 +15,36 @@ from incident_commander.evidence.owners import controller
 from incident_commander.ports import Object
 
 _RUN = r"(?P<job>(?P<cron_job>.+)-(?P<due>(?:2[6-9]|[34]\d)\d{6}))"
-"""From 2019 on: a date such as 20261221 is none."""
+"""Matches times from 2019 on, which excludes dates such as 20261221."""
 _JOB, _POD = re.compile(_RUN), re.compile(rf"{_RUN}-[a-z0-9]{{5}}")
 
 
 def past_runs(all_pods: Iterable[Object]) -> Iterator[Object]:
-    """The Jobs of pods that have ended without an owner, up to the last run that has completed."""
-    ended = [
+    """Yield inferred Jobs for finished pods without owners, up to the last successful run."""
+    finished = [
         (pod, run)
         for pod in all_pods
         if pods.finished(pod) and controller(pod) is None and (run := _POD.fullmatch(fields.name(pod))) is not None
     ]
-    well = [(fields.namespace(pod), run) for pod, run in ended if pods.phase(pod) == "Succeeded"]
-    completed = {(place, run["job"]) for place, run in well}
-    latest = {(place, run["cron_job"]): run["due"] for place, run in sorted(well, key=lambda one: one[1]["due"])}
-    for pod, run in ended:
-        place, made = fields.namespace(pod), fields.text(pod, "metadata", "creationTimestamp")
-        if made and run["due"] <= latest.get((place, run["cron_job"]), ""):
-            ending = "Complete" if (place, run["job"]) in completed else "Failed"
+    succeeded = [(fields.namespace(pod), run) for pod, run in finished if pods.phase(pod) == "Succeeded"]
+    completed = {(namespace, run["job"]) for namespace, run in succeeded}
+    latest = {
+        (namespace, run["cron_job"]): run["due"]
+        for namespace, run in sorted(succeeded, key=lambda entry: entry[1]["due"])
+    }
+    for pod, run in finished:
+        namespace, created = fields.namespace(pod), fields.text(pod, "metadata", "creationTimestamp")
+        if created and run["due"] <= latest.get((namespace, run["cron_job"]), ""):
+            outcome = "Complete" if (namespace, run["job"]) in completed else "Failed"
             yield kinds.JOB.body(
-                metadata={"name": run["job"], "namespace": place, "creationTimestamp": made},
-                status={"conditions": [{"type": ending, "status": "True", "lastTransitionTime": made}]},
+                metadata={"name": run["job"], "namespace": namespace, "creationTimestamp": created},
+                status={"conditions": [{"type": outcome, "status": "True", "lastTransitionTime": created}]},
             )
 
 
 def adopt_runs(jobs: Iterable[Object]) -> None:
-    """Jobs without an owner get the CronJob that their name tells of."""
+    """Set the owner of each ownerless Job to the CronJob in its name."""
     for job in jobs:
         if controller(job) is None and (run := _JOB.fullmatch(fields.name(job))) is not None:
-            named = {"apiVersion": kinds.CRON_JOB.api_version, "kind": kinds.CRON_JOB.kind, "name": run["cron_job"]}
-            job["metadata"]["ownerReferences"] = [named | {"controller": True}]
+            owner = {"apiVersion": kinds.CRON_JOB.api_version, "kind": kinds.CRON_JOB.kind, "name": run["cron_job"]}
+            job["metadata"]["ownerReferences"] = [owner | {"controller": True}]

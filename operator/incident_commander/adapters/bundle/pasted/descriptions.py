@@ -1,4 +1,4 @@
-"""Objects from what ``kubectl describe`` prints of them, as far as it tells.
+"""Reconstruction of objects from ``kubectl describe`` output.
 
 The forms are those of
 https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/describe/describe.go
@@ -49,103 +49,108 @@ _ROW = re.compile(r"(?P<type>\S+)\s+(?P<status>True|False|Unknown)(?:\s+(?P<reas
 def objects_in(
     lines: Sequence[str], asked: Kind | None, name: str, place: str, at: datetime
 ) -> tuple[list[Object], str]:
-    """The object and its events, and what kind it seems to be where that is none that is read.
+    """Return the described object with its related objects and events, and the kind's name if it is unsupported.
 
-    ``name``: what was asked for, of which there may be the events alone. ``place``: its namespace, where it does not
-    say so itself, as a DaemonSet in older versions.
+    ``asked`` and ``name`` come from the command and identify partial output. ``place`` is the default namespace, which
+    older DaemonSet descriptions omit.
     """
     root = tree(lines)
     if "Name" not in root and asked is not None and name and any(node.key != "Events" for node in root.below):
         root = tree([f"Name: {name}", *lines])
     elif "Name" not in root and asked is not None and name:
-        about = {**_typed(asked), "metadata": {"name": name, "namespace": place if asked.namespaced else ""}}
-        return [described(row, about, at) for row in root.rows("Events")], ""
-    found = (
+        involved = {**_type_meta(asked), "metadata": {"name": name, "namespace": place if asked.namespaced else ""}}
+        return [described(row, involved, at) for row in root.rows("Events")], ""
+    obj = (
         applications.described(root, lines)
         or releases.described(root, place, at)
-        or _holding(root, lines)
-        or _custom(root, asked)
-        or _built_in(root, asked)
+        or _parse_data_object(root, lines)
+        or _parse_custom_resource(root, asked)
+        or _parse_built_in(root, asked)
     )
-    if found is None:
-        return [], asked.kind if asked is not None else root["Kind"] or "something that is described in another way"
-    kind = kinds.kind_of(found["apiVersion"], found["kind"]) or asked
+    if obj is None:
+        return [], asked.kind if asked is not None else root["Kind"] or "unrecognised format"
+    kind = kinds.kind_of(obj["apiVersion"], obj["kind"]) or asked
     if kind.namespaced if kind is not None else "Namespace" not in root:
-        found["metadata"].setdefault("namespace", place)
+        obj["metadata"].setdefault("namespace", place)
     return [
-        found,
+        obj,
         *_lease(root),
-        *_behind(root, found),
-        *(described(row, found, at) for row in root.rows("Events")),
+        *_extract_backends(root, obj),
+        *(described(row, obj, at) for row in root.rows("Events")),
     ], ""
 
 
-def _custom(root: Node, asked: Kind | None) -> Object | None:
-    """What is printed field by field; where the lines above the fields were cut off, the command says what it is."""
-    if asked is not None and asked not in _READERS and "API Version" not in root and not _TELLING.keys() & root.keys():
-        return custom_object(root, _metadata(root), (asked.api_version, asked.kind))
-    return custom_object(root, _metadata(root), (root["API Version"], root["Kind"]))
+def _parse_custom_resource(root: Node, requested: Kind | None) -> Object | None:
+    """Parse a generic field-by-field description, using the requested kind if the header is missing."""
+    if (
+        requested is not None
+        and requested not in _READERS
+        and "API Version" not in root
+        and not _KIND_BY_FIELD.keys() & root.keys()
+    ):
+        return custom_object(root, _parse_metadata(root), (requested.api_version, requested.kind))
+    return custom_object(root, _parse_metadata(root), (root["API Version"], root["Kind"]))
 
 
-def _holding(root: Node, lines: Sequence[str]) -> Object | None:
-    """A ConfigMap or a Secret: what it holds may look like anything."""
+def _parse_data_object(root: Node, lines: Sequence[str]) -> Object | None:
+    """Parse a ConfigMap or Secret, whose data could be mistaken for fields of another kind."""
     if "====" not in lines:
         return None
     above = tree(lines[: lines.index("====")])
     kind = kinds.SECRET if "Type" in above else kinds.CONFIG_MAP
-    return {**_typed(kind), "metadata": _metadata(root), **data(lines)}
+    return {**_type_meta(kind), "metadata": _parse_metadata(root), **data(lines)}
 
 
-def _built_in(root: Node, asked: Kind | None) -> Object | None:
-    kind = _kind(root) or asked
+def _parse_built_in(root: Node, requested: Kind | None) -> Object | None:
+    kind = _detect_kind(root) or requested
     if kind is None or kind not in _READERS:
         return None
-    told = _READERS[kind](root)
-    metadata = _metadata(root) | told.pop("metadata", {})
-    return {**_typed(kind), "metadata": metadata, **told}
+    body = _READERS[kind](root)
+    metadata = _parse_metadata(root) | body.pop("metadata", {})
+    return {**_type_meta(kind), "metadata": metadata, **body}
 
 
 def _lease(root: Node) -> list[Object]:
-    """Of a node: its kubelet renews it."""
+    """Return the kubelet's Lease from a Node description."""
     renewed = written(root.at("Lease")["RenewTime"]) if "Lease" in root else None  # type: ignore[index]
     if renewed is None:
         return []
     metadata = {"name": root["Name"], "namespace": "kube-node-lease"}
-    return [{**_typed(kinds.LEASE), "metadata": metadata, "spec": {"renewTime": renewed}}]
+    return [{**_type_meta(kinds.LEASE), "metadata": metadata, "spec": {"renewTime": renewed}}]
 
 
-def _behind(root: Node, found: Object) -> list[Object]:
-    """Of a Service the addresses that are ready, of which the first ones are named; of an Ingress its Services."""
-    if found["kind"] == kinds.INGRESS.kind:
-        place = {"namespace": found["metadata"].get("namespace", "")}
-        return [{**_typed(kinds.SERVICE), "metadata": {"name": name, **place}} for name in services_behind(root)]
-    if found["kind"] != kinds.SERVICE.kind or "Endpoints" not in root or "API Version" in root:
+def _extract_backends(root: Node, obj: Object) -> list[Object]:
+    """Return the Endpoints shown in a Service description, or the Services shown in an Ingress description."""
+    if obj["kind"] == kinds.INGRESS.kind:
+        scope = {"namespace": obj["metadata"].get("namespace", "")}
+        return [{**_type_meta(kinds.SERVICE), "metadata": {"name": name, **scope}} for name in services_behind(root)]
+    if obj["kind"] != kinds.SERVICE.kind or "Endpoints" not in root or "API Version" in root:
         return []
-    parts = [one.value.partition(" ")[0].split(",") for one in root.below if one.key == "Endpoints"]
+    parts = [node.value.partition(" ")[0].split(",") for node in root.below if node.key == "Endpoints"]
     subsets = []
     for part in parts:
         pairs = [address.rpartition(":") for address in part if ":" in address]
         if pairs:
             ports = [{"port": number(pairs[0][2])}]
             subsets.append({"addresses": [{"ip": host.strip("[]")} for host, _, _ in pairs], "ports": ports})
-    return [{**_typed(kinds.ENDPOINTS), "metadata": dict(found["metadata"]), "subsets": subsets}]
+    return [{**_type_meta(kinds.ENDPOINTS), "metadata": dict(obj["metadata"]), "subsets": subsets}]
 
 
-def _typed(kind: Kind) -> Object:
+def _type_meta(kind: Kind) -> Object:
     return {"apiVersion": kind.api_version, "kind": kind.kind}
 
 
-def _kind(root: Node) -> Kind | None:
-    """By a field that only one of them has."""
-    told = next((kind for key, kind in _TELLING.items() if key in root), None)
-    if told is None and root["Status"] in ("Active", "Terminating") and "Namespace" not in root:
+def _detect_kind(root: Node) -> Kind | None:
+    """Detect the kind from a field that is unique to it."""
+    detected = next((kind for key, kind in _KIND_BY_FIELD.items() if key in root), None)
+    if detected is None and root["Status"] in ("Active", "Terminating") and "Namespace" not in root:
         return kinds.NAMESPACE
-    if told is None and "PodSelector" in (root.at("Spec") or root):
+    if detected is None and "PodSelector" in (root.at("Spec") or root):
         return kinds.NETWORK_POLICY
-    return told or (kinds.RESOURCE_QUOTA if _quota_rows(root) else None)
+    return detected or (kinds.RESOURCE_QUOTA if _quota_rows(root) else None)
 
 
-_TELLING = {
+_KIND_BY_FIELD = {
     "StrategyType": kinds.DEPLOYMENT,
     "Update Strategy": kinds.STATEFUL_SET,
     "Desired Number of Nodes Scheduled": kinds.DAEMON_SET,
@@ -173,89 +178,89 @@ _TELLING = {
 }
 
 
-def _metadata(root: Node) -> Object:
-    found: Object = {"name": root["Name"], "labels": _pairs(root, "Labels")}
-    if place := root["Namespace"]:
-        found["namespace"] = place
+def _parse_metadata(root: Node) -> Object:
+    metadata: Object = {"name": root["Name"], "labels": _pairs(root, "Labels")}
+    if namespace_name := root["Namespace"]:
+        metadata["namespace"] = namespace_name
     notes = [node for node in root.under("Annotations") if node.key]
     first = root.at("Annotations")
-    if first is not None and first.value and (said := re.match(r"([\w./-]+): ?(.*)", first.value)):
-        found["annotations"] = {said[1]: said[2]} | {node.key: node.value for node in notes}
+    if first is not None and first.value and (match := re.match(r"([\w./-]+): ?(.*)", first.value)):
+        metadata["annotations"] = {match[1]: match[2]} | {node.key: node.value for node in notes}
     if created := written(root["CreationTimestamp"]) or written(root["Start Time"]):
-        found["creationTimestamp"] = created
-    if by := root["Controlled By"]:
-        found["ownerReferences"] = [_owner(by)]
-    return found
+        metadata["creationTimestamp"] = created
+    if owner := root["Controlled By"]:
+        metadata["ownerReferences"] = [_owner(owner)]
+    return metadata
 
 
-def _owner(by: str) -> Object:
-    kind, _, name = by.partition("/")
-    known = next((one for one in kinds.ALL if one.kind == kind), None)
+def _owner(reference: str) -> Object:
+    kind, _, name = reference.partition("/")
+    known = next((candidate for candidate in kinds.ALL if candidate.kind == kind), None)
     return {"apiVersion": known.api_version if known else "", "kind": kind, "name": name, "controller": True}
 
 
 def _pairs(node: Node, key: str) -> dict[str, str]:
-    """``app=web`` in lines, or parted by commas."""
-    said = [part for line in node.listed(key) for part in line.split(",")]
-    return {name: value for name, equals, value in (one.partition("=") for one in said) if equals}
+    """Parse ``key=value`` pairs separated by newlines or commas."""
+    pairs = [part for line in node.listed(key) for part in line.split(",")]
+    return {name: value for name, equals, value in (pair.partition("=") for pair in pairs) if equals}
 
 
 def _pod_spec(node: Node) -> Object:
-    found: Object = {"containers": [container(one) for one in node.under("Containers")]}
+    spec: Object = {"containers": [container(child) for child in node.under("Containers")]}
     if "Init Containers" in node:
-        found["initContainers"] = [container(one) for one in node.under("Init Containers")]
+        spec["initContainers"] = [container(child) for child in node.under("Init Containers")]
     if account := node["Service Account"]:
-        found["serviceAccountName"] = account
-    if volumes := [volume(one) for one in node.under("Volumes") if one.key]:
-        found["volumes"] = volumes
+        spec["serviceAccountName"] = account
+    if volumes := [volume(child) for child in node.under("Volumes") if child.key]:
+        spec["volumes"] = volumes
     if selector := _pairs(node, "Node-Selectors"):
-        found["nodeSelector"] = selector
-    if tolerations := [_toleration(said) for said in node.listed("Tolerations")]:
-        found["tolerations"] = tolerations
-    return found
+        spec["nodeSelector"] = selector
+    if tolerations := [_parse_toleration(text) for text in node.listed("Tolerations")]:
+        spec["tolerations"] = tolerations
+    return spec
 
 
-def _toleration(said: str) -> Object:
-    found = _TOLERATION.fullmatch(said)
-    if found is None:
+def _parse_toleration(text: str) -> Object:
+    match = _TOLERATION.fullmatch(text)
+    if match is None:
         return {}
-    given = {key: found[key] for key in ("key", "value", "effect") if found[key]}
-    given["operator"] = "Exists" if found["exists"] else "Equal"
-    return given | ({"tolerationSeconds": int(found["seconds"])} if found["seconds"] else {})
+    toleration = {key: match[key] for key in ("key", "value", "effect") if match[key]}
+    toleration["operator"] = "Exists" if match["exists"] else "Equal"
+    return toleration | ({"tolerationSeconds": int(match["seconds"])} if match["seconds"] else {})
 
 
 def _conditions(node: Node) -> list[Object]:
-    rows = (_ROW.match(one.line.strip()) for one in node.under("Conditions"))
+    rows = (_ROW.match(child.line.strip()) for child in node.under("Conditions"))
     return [{key: value for key, value in row.groupdict().items() if value} for row in rows if row is not None]
 
 
-def _pod(root: Node) -> Object:
+def _parse_pod(root: Node) -> Object:
     spec = _pod_spec(root)
     host = root["Node"].partition("/")[0]
-    gates = [one.line.split()[0] for one in root.under("Readiness Gates")[1:]]
-    told: Object = {"phase": root["Status"].partition(" ")[0], "conditions": _conditions(root)}
+    gates = [child.line.split()[0] for child in root.under("Readiness Gates")[1:]]
+    pod_status: Object = {"phase": root["Status"].partition(" ")[0], "conditions": _conditions(root)}
     if root["Status"].startswith("Terminating"):
-        told["phase"] = "Running"
+        pod_status["phase"] = "Running"
     for key, title in (("containerStatuses", "Containers"), ("initContainerStatuses", "Init Containers")):
-        if statuses := [found for one in root.under(title) if (found := status(one)) is not None]:
-            told[key] = statuses
-    if not told["phase"]:
-        told["phase"] = _phase(told.get("containerStatuses", []))
-    told |= {key: root[title] for key, title in _POD_STATUS.items() if root[title]}
+        if statuses := [parsed for child in root.under(title) if (parsed := status(child)) is not None]:
+            pod_status[key] = statuses
+    if not pod_status["phase"]:
+        pod_status["phase"] = _phase(pod_status.get("containerStatuses", []))
+    pod_status |= {key: root[title] for key, title in _POD_STATUS.items() if root[title]}
     if started := written(root["Start Time"]):
-        told["startTime"] = started
+        pod_status["startTime"] = started
     spec |= {"nodeName": host} if host else {}
     spec |= {"readinessGates": [{"conditionType": gate} for gate in gates]} if gates else {}
-    return {"spec": spec, "status": told}
+    return {"spec": spec, "status": pod_status}
 
 
-_NOT_BEGUN = frozenset(("ContainerCreating", "PodInitializing", "ImagePullBackOff", "ErrImagePull"))
+_NOT_STARTED_REASONS = frozenset(("ContainerCreating", "PodInitializing", "ImagePullBackOff", "ErrImagePull"))
 
 
 def _phase(statuses: Sequence[Object]) -> str:
-    """Of a pod whose first lines were cut off; empty where nothing tells."""
-    waiting = [one["state"].get("waiting", {}).get("reason") for one in statuses]
-    return "Pending" if _NOT_BEGUN.intersection(waiting) else "Running" if statuses else ""
+    """Infer a pod's phase from its container statuses, or return an empty string."""
+    waiting = [entry["state"].get("waiting", {}).get("reason") for entry in statuses]
+    return "Pending" if _NOT_STARTED_REASONS.intersection(waiting) else "Running" if statuses else ""
 
 
 _POD_STATUS = {"reason": "Reason", "message": "Message", "podIP": "IP"}
@@ -271,19 +276,19 @@ def _workload(root: Node) -> Object:
 
 
 def _counts(text: str) -> dict[str, int]:
-    """``2 desired | 2 updated | 0 available``."""
+    """Parse counts such as ``2 desired | 2 updated | 0 available``."""
     return {word: number(amount) for amount, word in _COUNTED.findall(text)}
 
 
-def _deployment(root: Node) -> Object:
+def _parse_deployment(root: Node) -> Object:
     counts = _counts(root["Replicas"])
-    told: Object = {key: counts[word] for key, word in _DEPLOYED.items() if word in counts}
-    told["conditions"] = _conditions(root)
+    observed: Object = {key: counts[word] for key, word in _DEPLOYMENT_COUNTS.items() if word in counts}
+    observed["conditions"] = _conditions(root)
     spec = {**_workload(root), "replicas": counts.get("desired", 1), "strategy": {"type": root["StrategyType"]}}
-    return {"spec": spec, "status": told}
+    return {"spec": spec, "status": observed}
 
 
-_DEPLOYED = {
+_DEPLOYMENT_COUNTS = {
     "replicas": "total",
     "updatedReplicas": "updated",
     "availableReplicas": "available",
@@ -292,19 +297,19 @@ _DEPLOYED = {
 }
 
 
-def _replicated(root: Node) -> Object:
-    """A ReplicaSet or a StatefulSet. Those that run are taken for ready until their pods say otherwise."""
+def _parse_replicated(root: Node) -> Object:
+    """Parse a ReplicaSet or StatefulSet. Running pods are assumed ready until ``count_ready`` corrects that."""
     counts = _counts(root["Replicas"])
     total = counts.get("total", counts.get("current", 0))
     running = number(root["Pods Status"])
-    told: Object = {"replicas": total, "readyReplicas": running, "availableReplicas": running}
-    told["conditions"] = _conditions(root)
-    return {"spec": {**_workload(root), "replicas": counts.get("desired", 1)}, "status": told}
+    observed: Object = {"replicas": total, "readyReplicas": running, "availableReplicas": running}
+    observed["conditions"] = _conditions(root)
+    return {"spec": {**_workload(root), "replicas": counts.get("desired", 1)}, "status": observed}
 
 
-def _daemon_set(root: Node) -> Object:
-    told = {key: number(root[title]) for key, title in _DAEMON_STATUS.items() if title in root}
-    return {"spec": _workload(root), "status": told}
+def _parse_daemon_set(root: Node) -> Object:
+    observed = {key: number(root[title]) for key, title in _DAEMON_STATUS.items() if title in root}
+    return {"spec": _workload(root), "status": observed}
 
 
 _DAEMON_STATUS = {
@@ -317,16 +322,16 @@ _DAEMON_STATUS = {
 }
 
 
-def _job(root: Node) -> Object:
+def _parse_job(root: Node) -> Object:
     counts = {word.lower(): number(n) for n, word in re.findall(r"(\d+) (\w+)", root["Pods Statuses"])}
-    told: Object = {key: counts[key] for key in ("active", "succeeded", "failed") if key in counts}
+    observed: Object = {key: counts[key] for key in ("active", "succeeded", "failed") if key in counts}
     times = {"startTime": written(root["Start Time"]), "completionTime": written(root["Completed At"])}
-    told |= {key: at for key, at in times.items() if at}
-    if "completionTime" in told:
-        told["conditions"] = [{"type": "Complete", "status": "True"}]
+    observed |= {key: at for key, at in times.items() if at}
+    if "completionTime" in observed:
+        observed["conditions"] = [{"type": "Complete", "status": "True"}]
     spec: Object = {"template": _template(root)}
     spec |= {key: number(root[title]) for key, title in _JOB_SPEC.items() if root[title]}
-    return {"spec": spec, "status": told}
+    return {"spec": spec, "status": observed}
 
 
 _JOB_SPEC = {
@@ -337,7 +342,7 @@ _JOB_SPEC = {
 }
 
 
-def _cron_job(root: Node) -> Object:
+def _parse_cron_job(root: Node) -> Object:
     spec = {
         "schedule": root["Schedule"],
         "concurrencyPolicy": root["Concurrency Policy"],
@@ -348,10 +353,10 @@ def _cron_job(root: Node) -> Object:
     return {"spec": spec, "status": {"lastScheduleTime": last} if last else {}}
 
 
-def _node(root: Node) -> Object:
-    taints = [found.groupdict("") for said in root.listed("Taints") if (found := _TAINT.fullmatch(said))]
+def _parse_node(root: Node) -> Object:
+    taints = [match.groupdict("") for text in root.listed("Taints") if (match := _TAINT.fullmatch(text))]
     rows: Sequence[Mapping[str, str]] = root.rows("Conditions")
-    told: Object = {
+    observed: Object = {
         "conditions": [
             {
                 "type": row.get("Type", ""),
@@ -368,8 +373,8 @@ def _node(root: Node) -> Object:
         else {},
     }
     for key, title in (("capacity", "Capacity"), ("allocatable", "Allocatable")):
-        told[key] = {one.key: one.value for one in root.under(title)}
-    return {"spec": {"taints": taints, "unschedulable": root["Unschedulable"] == "true"}, "status": told}
+        observed[key] = {child.key: child.value for child in root.under(title)}
+    return {"spec": {"taints": taints, "unschedulable": root["Unschedulable"] == "true"}, "status": observed}
 
 
 _SYSTEM = {
@@ -380,46 +385,46 @@ _SYSTEM = {
 }
 
 
-def _claim(root: Node) -> Object:
+def _parse_claim(root: Node) -> Object:
     modes = access_modes(root["Access Modes"])
     spec: Object = {"storageClassName": root["StorageClass"] or None, "volumeName": root["Volume"]}
-    told: Object = {"phase": root["Status"]}
+    observed: Object = {"phase": root["Status"]}
     if modes:
-        spec["accessModes"] = told["accessModes"] = modes
+        spec["accessModes"] = observed["accessModes"] = modes
     if size := root["Capacity"]:
-        told["capacity"] = {"storage": size}
+        observed["capacity"] = {"storage": size}
         spec["resources"] = {"requests": {"storage": size}}
-    return {"spec": {key: value for key, value in spec.items() if value}, "status": told}
+    return {"spec": {key: value for key, value in spec.items() if value}, "status": observed}
 
 
-def _volume(root: Node) -> Object:
+def _parse_volume(root: Node) -> Object:
     spec: Object = {"storageClassName": root["StorageClass"], "capacity": {"storage": root["Capacity"]}}
     spec["accessModes"] = access_modes(root["Access Modes"])
     spec["persistentVolumeReclaimPolicy"] = root["Reclaim Policy"]
     if claim := root["Claim"]:
-        place, _, name = claim.partition("/")
-        spec["claimRef"] = {"namespace": place, "name": name}
+        claim_namespace, _, name = claim.partition("/")
+        spec["claimRef"] = {"namespace": claim_namespace, "name": name}
     return {"spec": spec, "status": {"phase": root["Status"], "message": root["Message"]}}
 
 
-def _service(root: Node) -> Object:
+def _parse_service(root: Node) -> Object:
     ports: list[Object] = []
-    for one in root.below:
-        if one.key == "Port":
-            name, _, port = one.value.rpartition(" ")
+    for entry in root.below:
+        if entry.key == "Port":
+            name, _, port = entry.value.rpartition(" ")
             amount, _, protocol = port.partition("/")
             ports.append({"port": number(amount), "protocol": protocol})
             if name.strip() not in ("", "<unset>"):
                 ports[-1]["name"] = name.strip()
-        elif one.key == "TargetPort" and ports:
-            target = one.value.partition("/")[0]
+        elif entry.key == "TargetPort" and ports:
+            target = entry.value.partition("/")[0]
             ports[-1]["targetPort"] = number(target) if target.isdecimal() else target
     spec: Object = {"selector": _pairs(root, "Selector"), "type": root["Type"], "ports": ports}
     spec |= {key: root[title] for key, title in _SERVICE_SPEC.items() if root[title]}
     if root["Type"] != "LoadBalancer":
         return {"spec": spec}
-    served = [address(one.partition(" ")[0]) for one in root["LoadBalancer Ingress"].split(", ") if one]
-    return {"spec": spec, "status": {"loadBalancer": {"ingress": served} if served else {}}}
+    addresses = [address(entry.partition(" ")[0]) for entry in root["LoadBalancer Ingress"].split(", ") if entry]
+    return {"spec": spec, "status": {"loadBalancer": {"ingress": addresses} if addresses else {}}}
 
 
 _SERVICE_SPEC = {
@@ -429,47 +434,47 @@ _SERVICE_SPEC = {
 }
 
 
-def _autoscaler(root: Node) -> Object:
+def _parse_autoscaler(root: Node) -> Object:
     kind, _, name = root["Reference"].partition("/")
-    counts = next((_counts(one.value) for one in root.below if one.key.endswith(" pods")), {})
-    spec: Object = {key: number(root[title]) for key, title in _SCALED.items() if root[title]}
+    counts = next((_counts(child.value) for child in root.below if child.key.endswith(" pods")), {})
+    spec: Object = {key: number(root[title]) for key, title in _REPLICA_BOUNDS.items() if root[title]}
     if name:
         scaled = _owner(f"{kind}/{name}").items()
         spec["scaleTargetRef"] = {key: value for key, value in scaled if key != "controller"}
-    told: Object = {"currentReplicas": counts.get("current", 0), "desiredReplicas": counts.get("desired", 0)}
-    told["conditions"] = conditions(root.rows("Conditions"))
-    return {"spec": spec, "status": told}
+    observed: Object = {"currentReplicas": counts.get("current", 0), "desiredReplicas": counts.get("desired", 0)}
+    observed["conditions"] = conditions(root.rows("Conditions"))
+    return {"spec": spec, "status": observed}
 
 
-_SCALED = {"minReplicas": "Min replicas", "maxReplicas": "Max replicas"}
+_REPLICA_BOUNDS = {"minReplicas": "Min replicas", "maxReplicas": "Max replicas"}
 
 
 def _quota_rows(root: Node) -> Sequence[Mapping[str, str]]:
-    lines = [one.line for one in root.below]
+    lines = [child.line for child in root.below]
     start = next((n for n, line in enumerate(lines) if line.split() == ["Resource", "Used", "Hard"]), len(lines))
     return table(lines[start:])
 
 
-def _quota(root: Node) -> Object:
+def _parse_quota(root: Node) -> Object:
     rows = _quota_rows(root)
     hard, used = ({row["Resource"]: row.get(key, "") for row in rows} for key in ("Hard", "Used"))
     return {"spec": {"hard": hard}, "status": {"hard": hard, "used": used}}
 
 
 _READERS: Mapping[Kind, Callable[[Node], Object]] = {
-    kinds.POD: _pod,
-    kinds.DEPLOYMENT: _deployment,
-    kinds.REPLICA_SET: _replicated,
-    kinds.STATEFUL_SET: _replicated,
-    kinds.DAEMON_SET: _daemon_set,
-    kinds.JOB: _job,
-    kinds.CRON_JOB: _cron_job,
-    kinds.NODE: _node,
-    kinds.PERSISTENT_VOLUME_CLAIM: _claim,
-    kinds.PERSISTENT_VOLUME: _volume,
-    kinds.SERVICE: _service,
-    kinds.HORIZONTAL_POD_AUTOSCALER: _autoscaler,
-    kinds.RESOURCE_QUOTA: _quota,
+    kinds.POD: _parse_pod,
+    kinds.DEPLOYMENT: _parse_deployment,
+    kinds.REPLICA_SET: _parse_replicated,
+    kinds.STATEFUL_SET: _parse_replicated,
+    kinds.DAEMON_SET: _parse_daemon_set,
+    kinds.JOB: _parse_job,
+    kinds.CRON_JOB: _parse_cron_job,
+    kinds.NODE: _parse_node,
+    kinds.PERSISTENT_VOLUME_CLAIM: _parse_claim,
+    kinds.PERSISTENT_VOLUME: _parse_volume,
+    kinds.SERVICE: _parse_service,
+    kinds.HORIZONTAL_POD_AUTOSCALER: _parse_autoscaler,
+    kinds.RESOURCE_QUOTA: _parse_quota,
     kinds.INGRESS: ingress,
     kinds.INGRESS_CLASS: ingress_class,
     kinds.NETWORK_POLICY: network_policy,

@@ -1,4 +1,4 @@
-"""Events, from a description or a table of them: their times are how long ago something was."""
+"""Parsing of Events, with relative times, from descriptions and tables."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ _FIELD = re.compile(r"(?P<path>spec\.\w+\{[^}]+\}): (?P<message>.*)", re.DOTALL)
 
 
 def described(row: Mapping[str, str], about: Object, at: datetime) -> Object:
-    """A row below ``Events:``: ``Warning  BackOff  2m (x5 over 10m)  kubelet  spec.containers{web}: ...``."""
+    """Parse a described event: ``Warning  BackOff  2m (x5 over 10m)  kubelet  spec.containers{web}: ...``."""
     age = _AGE.match(row.get("Age", ""))
     field = _FIELD.fullmatch(message := row.get("Message", ""))
-    involved = {"kind": about["kind"], "apiVersion": about["apiVersion"], **_place(about)}
+    involved = {"kind": about["kind"], "apiVersion": about["apiVersion"], **_get_name_and_namespace(about)}
     if field is not None:
         involved["fieldPath"], message = field["path"], field["message"]
     times = (age["last"], age["first"] or age["last"], age["count"] or "1") if age is not None else ("", "", "1")
@@ -27,7 +27,7 @@ def described(row: Mapping[str, str], about: Object, at: datetime) -> Object:
 
 
 def listed(row: Mapping[str, str], kind: Kind | None, namespace: str, at: datetime) -> Object:
-    """A row of ``kubectl get events``, wide or not. ``kind``: that of OBJECT, as ``pod/web-1`` names it."""
+    """Parse a row of ``kubectl get events``. ``kind`` is the kind in the OBJECT column."""
     named, _, name = row.get("OBJECT", "").partition("/")
     involved = {"kind": kind.kind if kind is not None else named.capitalize(), "name": name, "namespace": namespace}
     if kind is not None:
@@ -43,7 +43,7 @@ def listed(row: Mapping[str, str], kind: Kind | None, namespace: str, at: dateti
 def event(
     type_: str, reason: str, message: str, source: str, involved: Object, times: tuple[str, str, str], at: datetime
 ) -> Object:
-    """As the API has it. ``times``: how long ago the last was, the first, and how many there were."""
+    """Build an Event. ``times`` holds the last age, the first age and the count."""
     last, first, count = times
     since, until = (at - (ago(age) or timedelta(0)) for age in (first, last))
     name = f"{involved.get('name', '')}.{abs(hash((reason, message, first))):x}"
@@ -62,6 +62,6 @@ def event(
     }
 
 
-def _place(about: Object) -> dict[str, str]:
-    metadata = about["metadata"]
+def _get_name_and_namespace(obj: Object) -> dict[str, str]:
+    metadata = obj["metadata"]
     return {key: metadata[key] for key in ("name", "namespace") if key in metadata}

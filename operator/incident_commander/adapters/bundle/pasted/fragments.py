@@ -1,4 +1,4 @@
-"""Parts of a description that were pasted without the lines above them, which say whose they are.
+"""Detection of ``kubectl describe`` fragments that were pasted without their header.
 
 The form is that of ``DescribeEvents`` and ``describeContainers`` in
 https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/describe/describe.go
@@ -22,13 +22,15 @@ _ROW = re.compile(
     r" *(?P<Type>Normal|Warning) {2,}(?P<Reason>\w+) {2,}(?P<Age>\S+(?: \(x\d+ over \S+\))?) {2,}"
     r"(?P<From>\S+(?:, \S+)?) {2,}(?P<Message>\S.*)"
 )
-_OF_CONTAINER = re.compile(
+_CONTAINER_FIELD = re.compile(
     r"(?P<indent> *)(?:Container ID|Image|Image ID|Ports?|Host Ports?|Command|Args|State|Last State|Ready|"
     r"Restart Count|Limits|Requests|Liveness|Readiness|Startup|Environment|Mounts):(?: .*)?"
 )
 _FIELDS, _FIELD = re.compile(r"(?:Spec|Status):"), re.compile(r"  [A-Z][A-Za-z ]*:(?:  .*)?")
-"""Of a custom resource, whose fields are all printed."""
-_OF_CONDITION = re.compile(r" {4}(?:Last (?:Transition|Update) Time|Message|Observed Generation|Reason|Status): +\S.*")
+"""Sections and fields of a custom resource description."""
+_CONDITION_FIELD = re.compile(
+    r" {4}(?:Last (?:Transition|Update) Time|Message|Observed Generation|Reason|Status): +\S.*"
+)
 _UNKNOWN = "resource"
 _KINDS = {
     "Issuer Ref": "certificates",
@@ -46,13 +48,13 @@ _CONDITIONS = {
 }
 """Kinds by the columns that their conditions have."""
 _PARTS, _NAME, _FIRST = ("Containers:", "Init Containers:"), re.compile(r"  ?[a-z0-9-]+:"), 2
-"""Below it stands the name of a container, and then its first field."""
-_ENOUGH, _NEAR = 3, 14
-"""So many fields of a container within so many lines are one."""
+"""A container section is followed by the container's name and then its first field."""
+_MIN_CONTAINER_FIELDS, _FIELD_WINDOW_LINES = 3, 14
+"""Container fields needed within a window of lines to recognise a container."""
 _INDENT, _DEPTH = 2, 4
 """Spaces before an event, and before a field of a container."""
-_FAR = 150
-"""Lines in which a name is looked for."""
+_NAME_WINDOW_LINES = 150
+"""Lines to search for the object's name."""
 _NAMES = tuple(
     map(
         re.compile,
@@ -81,12 +83,12 @@ _SOURCES = {
     "node-controller": kinds.NODE,
     "nginx-ingress-controller": kinds.INGRESS,
 }
-"""Who speaks of others than pods."""
+"""Kinds by event source, for sources that report on objects other than pods."""
 
 
 @dataclass(frozen=True, slots=True)
 class Fragment:
-    """What stood above it: the command that asked for it, and lines. Its own lines were further right by ``moved``."""
+    """A fragment's inferred command, missing header lines and lost indentation (``moved``)."""
 
     command: Command
     above: tuple[str, ...]
@@ -94,41 +96,47 @@ class Fragment:
 
 
 def fragment_at(lines: Sequence[str], place: int, asked: Command | None) -> Fragment | None:
-    """What begins with a line, if it is the middle or the end of a description.
+    """Return the description fragment that starts at line ``place``, if any.
 
-    ``asked``: the command right above it. Then a single field is enough, as ``grep`` leaves it.
+    ``asked`` is the directly preceding command. With it, a single field is enough, as in ``grep`` output.
     """
-    line, rest = lines[place], lines[place : place + _FAR]
+    line, rest = lines[place], lines[place : place + _NAME_WINDOW_LINES]
     title = _TITLE.fullmatch(line) or (line == "Events:" and len(rest) > 1 and _TITLE.fullmatch(rest[1]))
     row = _ROW.fullmatch(line) if not title else None
     if title or row is not None:
         moved = _INDENT if line != "Events:" and not line.startswith(" ") else 0
         above = ["Events:"] if line != "Events:" else []
-        titles = [" " * moved + _heading(row)] if row is not None else []
-        return Fragment(_command(lines, rest), (*above, *titles), moved)
+        titles = [" " * moved + _build_heading(row)] if row is not None else []
+        return Fragment(_infer_command(lines, rest), (*above, *titles), moved)
     if _FIELDS.fullmatch(line) and len(rest) > 1 and _FIELD.fullmatch(rest[1]):
-        keys = {one.strip().partition(":")[0] for one in rest}
+        keys = {item.strip().partition(":")[0] for item in rest}
         word = next((word for key, word in _KINDS.items() if key in keys), _UNKNOWN)
         return Fragment(Command("describe", word, UNNAMED, narrowed=True), ())
     if line == "Conditions:" and len(rest) > 1 and (kind := _CONDITIONS.get(tuple(rest[1].split()))) is not None:
-        return Fragment(_command(lines, rest) if kind is kinds.POD else _unnamed(kind), ())
-    if line in _PARTS and len(rest) > _FIRST and _NAME.fullmatch(rest[1]) and _OF_CONTAINER.fullmatch(rest[_FIRST]):
-        return Fragment(_command(lines, rest), ())
+        return Fragment(_infer_command(lines, rest) if kind is kinds.POD else _describe_unnamed(kind), ())
+    if line in _PARTS and len(rest) > _FIRST and _NAME.fullmatch(rest[1]) and _CONTAINER_FIELD.fullmatch(rest[_FIRST]):
+        return Fragment(_infer_command(lines, rest), ())
     kind = resource(asked.kind) if asked is not None else None
-    if asked is not None and kind is not None and kind not in kinds.ALL and _OF_CONDITION.fullmatch(line):
+    if asked is not None and kind is not None and kind not in kinds.ALL and _CONDITION_FIELD.fullmatch(line):
         return Fragment(asked, ("Status:", "  Conditions:"))
-    field = _OF_CONTAINER.fullmatch(line)
-    near = [one for one in map(_OF_CONTAINER.fullmatch, rest[:_NEAR]) if one is not None] if field is not None else []
-    if field is None or sum(one["indent"] == field["indent"] for one in near) < (1 if kind is kinds.POD else _ENOUGH):
+    field = _CONTAINER_FIELD.fullmatch(line)
+    near = (
+        [item for item in map(_CONTAINER_FIELD.fullmatch, rest[:_FIELD_WINDOW_LINES]) if item is not None]
+        if field is not None
+        else []
+    )
+    if field is None or sum(item["indent"] == field["indent"] for item in near) < (
+        1 if kind is kinds.POD else _MIN_CONTAINER_FIELDS
+    ):
         return None
-    named = next((found for one in rest if (found := _CONTAINER.search(one)) is not None), None)
-    name = next((one for one in named.groups() if one), UNNAMED) if named is not None else UNNAMED
+    name_match = next((match for item in rest if (match := _CONTAINER.search(item)) is not None), None)
+    name = next((item for item in name_match.groups() if item), UNNAMED) if name_match is not None else UNNAMED
     moved = max(0, _DEPTH - len(field["indent"]))
-    return Fragment(_command(lines, rest), ("Containers:", f"  {name}:"), moved)
+    return Fragment(_infer_command(lines, rest), ("Containers:", f"  {name}:"), moved)
 
 
-def _heading(row: re.Match[str]) -> str:
-    """The heading of a table with this row."""
+def _build_heading(row: re.Match[str]) -> str:
+    """Build a table heading aligned with an event row."""
     text = ""
     for name in _COLUMNS:
         text = text.ljust(row.start(name)) + name
@@ -136,17 +144,20 @@ def _heading(row: re.Match[str]) -> str:
     return text.rstrip()
 
 
-def _command(lines: Sequence[str], rest: Sequence[str]) -> Command:
-    """``kubectl describe`` of the object that it is about: a pod, unless a controller speaks of something else."""
+def _infer_command(lines: Sequence[str], rest: Sequence[str]) -> Command:
+    """Infer the ``kubectl describe`` command for a fragment.
+
+    The kind is Pod unless an event source implies another.
+    """
     rows = [row for row in map(_ROW.fullmatch, rest) if row is not None]
     kind = next((_SOURCES[row["From"]] for row in rows if row["From"] in _SOURCES), kinds.POD)
     if kind is not kinds.POD:
-        return _unnamed(kind)
-    texts = "\n".join(rest), "\n".join(lines[:_FAR])
-    named = next((found for text in texts for of in _NAMES if (found := of.search(text)) is not None), None)
-    name, namespace = (named["name"], named["namespace"]) if named is not None else (UNNAMED, "")
+        return _describe_unnamed(kind)
+    texts = "\n".join(rest), "\n".join(lines[:_NAME_WINDOW_LINES])
+    pod = next((match for text in texts for pattern in _NAMES if (match := pattern.search(text)) is not None), None)
+    name, namespace = (pod["name"], pod["namespace"]) if pod is not None else (UNNAMED, "")
     return Command("describe", kind.resource, name, namespace, narrowed=True)
 
 
-def _unnamed(kind: Kind) -> Command:
+def _describe_unnamed(kind: Kind) -> Command:
     return Command("describe", kind.resource, UNNAMED, narrowed=True)

@@ -1,4 +1,4 @@
-"""Tables without their first line, which is what ``tail`` and ``grep`` leave of them."""
+"""Recovery of table headings removed by ``tail`` or ``grep``."""
 
 from __future__ import annotations
 
@@ -25,13 +25,13 @@ _ROWS = tuple(
         ),
     )
 )
-"""Of events and of pods, as kubectl prints them, also with ``-A`` or ``-o wide``."""
+"""Event and pod rows, including the ``-A`` and ``-o wide`` formats."""
 _GAP = 3
 
 
 def heading(line: str) -> str:
-    """The first line that a table with this row had; empty where it is none."""
-    row = next((found for pattern in _ROWS if (found := pattern.fullmatch(line.rstrip())) is not None), None)
+    """Return the heading for a table row, or an empty string if the line is not a known row."""
+    row = next((match for pattern in _ROWS if (match := pattern.fullmatch(line.rstrip())) is not None), None)
     text = ""
     for name in row.groupdict() if row is not None else ():
         if row is not None and row[name] is not None:

@@ -1,4 +1,4 @@
-"""Files of a bundle that are on no disk."""
+"""In-memory bundle files."""
 
 from __future__ import annotations
 
@@ -11,30 +11,32 @@ from incident_commander.adapters.bundle.folder import Broken, Folder
 
 
 class Held(Folder):
-    """By their paths. ``refused``: what was not understood."""
+    """A ``Folder`` backed by a mapping of paths to content. ``refused`` lists unparsed input."""
 
     def __init__(self, files: Mapping[str, bytes], refused: list[str]) -> None:
         super().__init__(Path())
-        self._held = files
+        self._contents = files
         self.refused = refused
 
     def files(self, under: str, depth: int = 1, *, beside: Container[str] = ()) -> Iterator[str]:
         """See ``Folder``."""
         start = f"{under}/" if under else ""
-        yield from (p for p in sorted(self._held) if p.startswith(start) and p[len(start) :].count("/") == depth - 1)
+        yield from (
+            p for p in sorted(self._contents) if p.startswith(start) and p[len(start) :].count("/") == depth - 1
+        )
 
     def exists(self, path: str) -> bool:
         """See ``Folder``."""
-        return path in self._held
+        return path in self._contents
 
     def modified(self, path: str) -> float | None:
-        """Nobody wrote them."""
+        """Return None, because in-memory files have no mtime."""
 
     def open(self, path: str) -> BinaryIO:
         """See ``Folder``."""
-        if path not in self._held:
-            raise Broken(f"{path}: not in what was pasted")
-        return BytesIO(self._held[path])
+        if path not in self._contents:
+            raise Broken(f"{path}: not in the pasted text")
+        return BytesIO(self._contents[path])
 
     def _take(self, path: str, most: int, *, from_end: bool) -> tuple[bytes, int]:
         with self.open(path) as file:

@@ -1,4 +1,4 @@
-"""Whose log a pasted text is: by the command above it, else by what else is known."""
+"""Attribution of pasted logs to pods and containers."""
 
 from __future__ import annotations
 
@@ -19,23 +19,22 @@ from incident_commander.ports import LogPlace, Object
 from incident_commander.ports.recording import UNNAMED
 
 _PREFIX = re.compile(r"^\[pod/(?P<pod>[^/\]]+)/(?P<container>[^\]]+)\] ?")
-"""Of ``kubectl logs --prefix``."""
+"""The line prefix of ``kubectl logs --prefix``."""
 _CHOSEN = re.compile(r"Found \d+ pods, using pod/(?P<pod>[a-z0-9.-]+)$")
-"""What kubectl says first of a workload with several (``pkg/polymorphichelpers/logsforobject.go``)."""
+"""The first line of kubectl logs for a workload with several pods (``pkg/polymorphichelpers/logsforobject.go``)."""
 _LABEL = re.compile(r"(?:^|,) *([\w./-]+) *==? *([\w.-]+)")
 _NUMBERED = re.compile(r"-\d+(?:-[a-z0-9]{5})?$|-[b-df-hj-np-tv-z2-9]{5}$")
-"""What controllers add to the names of their pods."""
+"""The suffix that controllers add to pod names."""
 
-_SPEAKER = re.compile(
+_HOSTNAME = re.compile(
     r" on (?P<spring>[a-z0-9.-]+) with PID | x86_64 (?P<go>[a-z0-9.-]+) \(|://(?P<url>[a-z0-9.-]+):\d|"
     r'"hostname": ?"(?P<json>[a-z0-9.-]+)"|"logging_pod": ?"(?P<own>[a-z0-9.-]+)"'
 )
-"""What programs call the machine that they run on, which has the name of its pod: Spring Boot, Prometheus, Next.js,
-those that log JSON as bunyan and pino do, and CloudNativePG."""
+"""The host name, and thus pod name, logged by Spring Boot, Prometheus, Next.js, bunyan, pino and CloudNativePG."""
 
 
 def is_log(lines: Sequence[str]) -> bool:
-    """Whether a text that nobody asked a program for has records such as programs write: with times or levels."""
+    """Return True if any line has a timestamp, log level or stack trace."""
     raw = [line.encode("utf-8", "replace") for line in lines if line.strip()]
     return any(time_in(line) is not None or _is_record(head_of(line)) for line in raw)
 
@@ -47,48 +46,48 @@ def _is_record(head: Head) -> bool:
 def logs_of(
     lines: Sequence[str], command: Command | None, namespace: str, pods: Sequence[Object], services: Sequence[Object]
 ) -> dict[LogPlace, list[str]]:
-    """The lines of each container. ``pods``, ``services``: those that else is known of."""
+    """Group log lines by container, using the known ``pods`` and ``services`` to resolve the command."""
     if command is not None and lines and (chosen := _CHOSEN.match(lines[0])) is not None:
         command, lines = replace(command, kind="pod", name=chosen["pod"]), lines[1:]
     previous = command is not None and command.previous
-    asked = _asked(command or Command(), pods, services)
-    container = (command.container if command is not None else "") or _container(asked)
-    name = fields.name(asked) or _speaker(lines) or UNNAMED
-    whose = LogPlace(fields.namespace(asked) or namespace, name, container, previous)
-    found: dict[LogPlace, list[str]] = defaultdict(list)
+    pod = _select_pod(command or Command(), pods, services)
+    container = (command.container if command is not None else "") or _select_container(pod)
+    name = fields.name(pod) or _find_pod_name(lines) or UNNAMED
+    source = LogPlace(fields.namespace(pod) or namespace, name, container, previous)
+    by_container: dict[LogPlace, list[str]] = defaultdict(list)
     for line in lines:
-        marked = _PREFIX.match(line)
-        if marked is not None:
-            found[LogPlace(namespace, marked["pod"], marked["container"], previous)].append(line[marked.end() :])
+        prefix = _PREFIX.match(line)
+        if prefix is not None:
+            by_container[LogPlace(namespace, prefix["pod"], prefix["container"], previous)].append(line[prefix.end() :])
         else:
-            found[whose].append(line)
-    return found
+            by_container[source].append(line)
+    return by_container
 
 
 def asker(lines: Sequence[str], above: Command | None, visited: Sequence[Command]) -> Command | None:
-    """The command that tells whose a log is. ``visited``: those of ``exec`` and ``top`` in the whole paste.
+    """Return the command that identifies a log's source. ``visited`` holds the paste's ``exec`` and ``top`` commands.
 
-    People also look into what a program calls: a log without a command is that of the only one that was visited
-    where it has that name in it, and never as of somebody else.
+    Users also inspect dependencies. A log without a command is therefore attributed to the only visited pod only if it
+    mentions that name, and never as a remote host.
     """
     if above is not None:
         return above.visited or above
-    if len({(one.namespace, one.name) for one in visited}) != 1 or _speaker(lines):
+    if len({(one.namespace, one.name) for one in visited}) != 1 or _find_pod_name(lines):
         return None
     name = re.escape(_NUMBERED.sub("", deployment_of(visited[0].name) or visited[0].name))
     text = "\n".join(lines)
-    called = rf"\b(?:to|from|reach|for|host|lookup|upstream)\W{{1,3}}(?:\w+://)?{name}\b|\b{name}[\w.-]{{0,200}}:\d"
-    own = re.search(rf"\b{name}\b", text, re.IGNORECASE) and not re.search(called, text, re.IGNORECASE)
-    return visited[0] if own else None
+    remote = rf"\b(?:to|from|reach|for|host|lookup|upstream)\W{{1,3}}(?:\w+://)?{name}\b|\b{name}[\w.-]{{0,200}}:\d"
+    is_source = re.search(rf"\b{name}\b", text, re.IGNORECASE) and not re.search(remote, text, re.IGNORECASE)
+    return visited[0] if is_source else None
 
 
-def _asked(command: Command, pods: Sequence[Object], services: Sequence[Object]) -> Object:
-    """The pod that a command names, or one of its workload or labels; else the only one that is not well."""
+def _select_pod(command: Command, pods: Sequence[Object], services: Sequence[Object]) -> Object:
+    """Return the pod selected by a command's name, workload or labels, or else the only unready pod."""
     pods = [pod for pod in pods if command.namespace in ("", fields.namespace(pod))]
     kind, name = named(command.kind), command.name
     if name and kind in WORKLOADS:
-        mine = (pod for pod in pods if is_of(fields.name(pod), kind, name))
-        return next(mine, {"metadata": {"name": name}})
+        members = (pod for pod in pods if is_of(fields.name(pod), kind, name))
+        return next(members, {"metadata": {"name": name}})
     if name and kind is kinds.POD:
         return next((pod for pod in pods if fields.name(pod) == name), {"metadata": {"name": name}})
     labels = dict(_LABEL.findall(command.selector))
@@ -96,34 +95,34 @@ def _asked(command: Command, pods: Sequence[Object], services: Sequence[Object])
         if fields.name(service) == name and command.namespace in ("", fields.namespace(service)):
             labels = fields.strings(service, "spec", "selector")
     if name or labels:
-        told = [(pod, fields.strings(pod, "metadata", "labels")) for pod in pods]
-        pods = [pod for pod, own in told if not own or not labels]  # tables leave labels out
-        alike = tuple(f"{word}-" for word in (name, *labels.values()))
-        selected = [pod for pod, own in told if labels and labels.items() <= own.items()]
-        selected = selected or [pod for pod in pods if f"{fields.name(pod)}-".startswith(alike)]
+        labelled = [(pod, fields.strings(pod, "metadata", "labels")) for pod in pods]
+        pods = [pod for pod, pod_labels in labelled if not pod_labels or not labels]  # tables leave labels out
+        prefixes = tuple(f"{word}-" for word in (name, *labels.values()))
+        selected = [pod for pod, pod_labels in labelled if labels and labels.items() <= pod_labels.items()]
+        selected = selected or [pod for pod in pods if f"{fields.name(pod)}-".startswith(prefixes)]
         if selected or name:
-            return next(iter(_sick(selected)), {})
-    sick = _sick(pods)
-    return sick[0] if len(sick) == 1 else {}
+            return next(iter(_prefer_unready(selected)), {})
+    unready = _prefer_unready(pods)
+    return unready[0] if len(unready) == 1 else {}
 
 
-def _sick(pods: Sequence[Object]) -> Sequence[Object]:
-    """All, where none is."""
+def _prefer_unready(pods: Sequence[Object]) -> Sequence[Object]:
+    """Return the unready pods, or all pods if all are ready."""
     return [pod for pod in pods if fields.condition(pod, "Ready").get("status") != "True"] or pods
 
 
-def _speaker(lines: Sequence[str]) -> str:
-    """The pod that wrote them, where they tell: machines have other names."""
-    for found in filter(None, map(_SPEAKER.search, lines)):
-        name = found[found.lastgroup or 0]
-        if deployment_of(name) or found["own"]:
+def _find_pod_name(lines: Sequence[str]) -> str:
+    """Return the logged host name if it looks like a pod name, otherwise an empty string."""
+    for match in filter(None, map(_HOSTNAME.search, lines)):
+        name = match[match.lastgroup or 0]
+        if deployment_of(name) or match["own"]:
             return name
     return ""
 
 
-def _container(pod: Object) -> str:
-    """The one that ended most often, else the first."""
+def _select_container(pod: Object) -> str:
+    """Return the name of the container with the most restarts, or else the first."""
     statuses = fields.items(pod, "status", "containerStatuses")
-    restarts = sorted(statuses, key=lambda one: -(fields.integer(one, "restartCount") or 0))
-    named = (fields.text(one, "name") for one in (*restarts, *fields.items(pod, "spec", "containers")))
-    return next((name for name in named if name), UNNAMED)
+    restarts = sorted(statuses, key=lambda container: -(fields.integer(container, "restartCount") or 0))
+    names = (fields.text(container, "name") for container in (*restarts, *fields.items(pod, "spec", "containers")))
+    return next((name for name in names if name), UNNAMED)

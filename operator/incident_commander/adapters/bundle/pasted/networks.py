@@ -1,4 +1,4 @@
-"""What leads requests to pods, or keeps them away, as ``kubectl describe`` prints it.
+"""Parsing of ``kubectl describe`` output for Ingresses, NetworkPolicies and endpoints.
 
 The forms are those of ``describeIngressV1``, ``describeNetworkPolicySpec``, ``describeEndpoints`` and
 ``describeEndpointSliceV1`` in
@@ -17,96 +17,96 @@ from incident_commander.ports import Object
 _BACKEND = re.compile(r"(?P<name>[a-z0-9][a-z0-9.-]*):(?P<port>[\w-]+) \((?P<reached>.*)\)")
 _PATH = re.compile(rf"(?:(?P<path>[/*]\S*)\s+)?{_BACKEND.pattern}")
 _NO_DEFAULT = "default-http-backend"
-"""What stood there for an Ingress without a default backend, before 1.24."""
-_GONE = re.compile(r'<error: (?:services|endpoints) "[^"]+" not found>')
+"""The placeholder that kubectl before 1.24 printed for a missing default backend."""
+_NOT_FOUND = re.compile(r'<error: (?:services|endpoints) "[^"]+" not found>')
 _TLS = re.compile(r"(?:SNI routes|(?P<secret>\S+) terminates) (?P<hosts>\S*)")
 _REQUIREMENT = re.compile(
     r"(?P<key>[\w./-]+)(?:=(?P<value>[^,]*)| (?P<how>in|notin) \((?P<values>[^)]*)\))?|!(?P<absent>[\w./-]+)"
 )
-_HOW = {"in": "In", "notin": "NotIn"}
+_OPERATORS = {"in": "In", "notin": "NotIn"}
 
 
 def ingress(root: Node) -> Object:
-    """Rules without the type of their paths, which is not printed."""
+    """Parse an Ingress description, which does not show ``pathType``."""
     spec: Object = {"ingressClassName": root["Ingress Class"]} if root["Ingress Class"] else {}
     default = _BACKEND.fullmatch(root["Default backend"])
     if default is not None and default["name"] != _NO_DEFAULT:
-        spec["defaultBackend"] = _backend(default)
-    tls = [found for line in root.under("TLS") if (found := _TLS.fullmatch(line.line.strip())) is not None]
+        spec["defaultBackend"] = _parse_backend(default)
+    tls = [match for line in root.under("TLS") if (match := _TLS.fullmatch(line.line.strip())) is not None]
     if tls:
         spec["tls"] = [
-            {"hosts": one["hosts"].split(","), **({"secretName": one["secret"]} if one["secret"] else {})}
-            for one in tls
+            {"hosts": entry["hosts"].split(","), **({"secretName": entry["secret"]} if entry["secret"] else {})}
+            for entry in tls
         ]
-    if rules := list(_rules([line.line.strip() for line in flat(root.under("Rules"))])):
+    if rules := list(_parse_ingress_rules([line.line.strip() for line in flat(root.under("Rules"))])):
         spec["rules"] = rules
-    served = [address(one) for one in root["Address"].split(",") if one]
-    return {"spec": spec, "status": {"loadBalancer": {"ingress": served} if served else {}}}
+    addresses = [address(entry) for entry in root["Address"].split(",") if entry]
+    return {"spec": spec, "status": {"loadBalancer": {"ingress": addresses} if addresses else {}}}
 
 
 def address(text: str) -> dict[str, str]:
-    """Of a load balancer: by its name or its number."""
+    """Return a load balancer ingress entry for a host name or IP address."""
     return {"hostname" if re.search("[g-z]", text) else "ip": text}
 
 
-def _backend(found: re.Match[str]) -> Object:
-    port: Object = {"number": int(found["port"])} if found["port"].isdecimal() else {"name": found["port"]}
-    return {"service": {"name": found["name"], "port": port}}
+def _parse_backend(match: re.Match[str]) -> Object:
+    port: Object = {"number": int(match["port"])} if match["port"].isdecimal() else {"name": match["port"]}
+    return {"service": {"name": match["name"], "port": port}}
 
 
-def _rules(lines: Sequence[str]) -> Iterator[Object]:
-    """``Host  Path  Backends``: a host stands alone in its line, its paths below it."""
+def _parse_ingress_rules(lines: Sequence[str]) -> Iterator[Object]:
+    """Parse the Rules table, in which each host has its own line followed by its paths."""
     paths: list[Object] = []
     for line in lines[2:]:
-        if (found := _PATH.fullmatch(line)) is not None:
-            paths.append({"path": found["path"] or "", "backend": _backend(found)})
+        if (match := _PATH.fullmatch(line)) is not None:
+            paths.append({"path": match["path"] or "", "backend": _parse_backend(match)})
         elif " " not in line:
             paths = []
             yield {"http": {"paths": paths}} | ({"host": line} if line != "*" else {})
 
 
 def services_behind(root: Node) -> list[str]:
-    """Names of the Services that an Ingress leads to, without those that do not exist."""
+    """Return the names of the Ingress's backend Services that exist."""
     lines = [line.line for line in flat(root.under("Rules"))]
-    found = [one for line in (*lines, root["Default backend"]) if (one := _BACKEND.search(line)) is not None]
-    there = (one["name"] for one in found if not _GONE.search(one["reached"]))
-    return [name for name in dict.fromkeys(there) if name != _NO_DEFAULT]
+    backends = [match for line in (*lines, root["Default backend"]) if (match := _BACKEND.search(line)) is not None]
+    existing = (match["name"] for match in backends if not _NOT_FOUND.search(match["reached"]))
+    return [name for name in dict.fromkeys(existing) if name != _NO_DEFAULT]
 
 
 def ingress_class(root: Node) -> Object:
-    """Which controller serves it."""
+    """Parse an IngressClass description."""
     return {"spec": {"controller": root["Controller"]}}
 
 
 def selector(text: str) -> Object:
-    """A selector as ``FormatLabelSelector`` writes it: ``app=web,tier in (a,b),!old``."""
+    """Parse a selector as ``FormatLabelSelector`` writes it: ``app=web,tier in (a,b),!old``."""
     labels: dict[str, str] = {}
     expressions: list[Object] = []
-    for one in _REQUIREMENT.finditer("" if text.startswith("<") else text):
-        if one["value"] is not None:
-            labels[one["key"]] = one["value"]
-        elif one["how"]:
-            values = [value.strip() for value in one["values"].split(",")]
-            expressions.append({"key": one["key"], "operator": _HOW[one["how"]], "values": values})
+    for match in _REQUIREMENT.finditer("" if text.startswith("<") else text):
+        if match["value"] is not None:
+            labels[match["key"]] = match["value"]
+        elif match["how"]:
+            values = [value.strip() for value in match["values"].split(",")]
+            expressions.append({"key": match["key"], "operator": _OPERATORS[match["how"]], "values": values})
         else:
-            operator = "DoesNotExist" if one["absent"] else "Exists"
-            expressions.append({"key": one["absent"] or one["key"], "operator": operator})
+            operator = "DoesNotExist" if match["absent"] else "Exists"
+            expressions.append({"key": match["absent"] or match["key"], "operator": operator})
     return ({"matchLabels": labels} if labels else {}) | ({"matchExpressions": expressions} if expressions else {})
 
 
 def network_policy(root: Node) -> Object:
-    """Whom it lets in and out."""
+    """Parse a NetworkPolicy description."""
     node = root.at("Spec") or root
     spec: Object = {"podSelector": selector(node["PodSelector"])}
-    spec["policyTypes"] = [one.strip() for one in node["Policy Types"].split(",") if one.strip()]
+    spec["policyTypes"] = [name.strip() for name in node["Policy Types"].split(",") if name.strip()]
     for key, peers in (("ingress", "from"), ("egress", "to")):
         if (allowed := node.at(f"Allowing {key} traffic")) is not None:
-            spec[key] = [_allowed(part, peers) for part in _parts(allowed.below)]
+            spec[key] = [_parse_policy_rule(part, peers) for part in _split_rules(allowed.below)]
     return {"spec": spec}
 
 
-def _parts(nodes: Sequence[Node]) -> list[list[Node]]:
-    """Rules stand one below the other, with dashes between them; ``<none>`` is no rule."""
+def _split_rules(nodes: Sequence[Node]) -> list[list[Node]]:
+    """Split policy rules at lines of dashes, ignoring ``<none>``."""
     parts: list[list[Node]] = [[]]
     for node in nodes:
         if node.line.strip(" -"):
@@ -116,33 +116,33 @@ def _parts(nodes: Sequence[Node]) -> list[list[Node]]:
     return [part for part in parts if any(node.key for node in part)]
 
 
-def _allowed(nodes: Sequence[Node], peers: str) -> Object:
+def _parse_policy_rule(nodes: Sequence[Node], peers: str) -> Object:
     ports = [_port(node.value) for node in nodes if node.key.startswith("To Port") and node.value[:1] != "<"]
-    named = [_peer(node) for node in nodes if node.key == peers.capitalize() and not node.value]
+    named = [_parse_peer(node) for node in nodes if node.key == peers.capitalize() and not node.value]
     return ({"ports": ports} if ports else {}) | ({peers: named} if named else {})
 
 
 def _port(text: str) -> Object:
     port, _, protocol = text.partition("/")
     first, _, last = port.partition("-") if re.fullmatch(r"\d+-\d+", port) else (port, "", "")
-    found: Object = {"port": int(first) if first.isdecimal() else first, "protocol": protocol or "TCP"}
-    return found | ({"endPort": int(last)} if last else {})
+    entry: Object = {"port": int(first) if first.isdecimal() else first, "protocol": protocol or "TCP"}
+    return entry | ({"endPort": int(last)} if last else {})
 
 
-def _peer(node: Node) -> Object:
+def _parse_peer(node: Node) -> Object:
     block = node.at("IPBlock")
     if block is not None:
-        without = [one.strip() for one in block["Except"].split(",") if one.strip()]
-        return {"ipBlock": {"cidr": block["CIDR"], **({"except": without} if without else {})}}
-    named = (("namespaceSelector", "NamespaceSelector"), ("podSelector", "PodSelector"))
-    return {key: selector(found.value) for key, title in named if (found := node.at(title)) is not None}
+        excluded = [cidr.strip() for cidr in block["Except"].split(",") if cidr.strip()]
+        return {"ipBlock": {"cidr": block["CIDR"], **({"except": excluded} if excluded else {})}}
+    titles = (("namespaceSelector", "NamespaceSelector"), ("podSelector", "PodSelector"))
+    return {key: selector(child.value) for key, title in titles if (child := node.at(title)) is not None}
 
 
 def endpoints(root: Node) -> Object:
-    """Each subset begins with its addresses."""
+    """Parse an Endpoints description. Each subset starts with Addresses."""
     subsets: list[Object] = []
     for node in root.under("Subsets"):
-        addresses = [{"ip": one} for one in node.value.split(",") if one and one != "<none>"]
+        addresses = [{"ip": ip} for ip in node.value.split(",") if ip and ip != "<none>"]
         if node.key == "Addresses":
             subsets.append({"addresses": addresses})
         elif subsets and node.key == "NotReadyAddresses":
@@ -153,24 +153,24 @@ def endpoints(root: Node) -> Object:
 
 
 def endpoint_slice(root: Node) -> Object:
-    """Addresses, each with whether it is ready."""
-    listed = []
+    """Parse an EndpointSlice description."""
+    entries = []
     for node in root.under("Endpoints"):
-        found = re.fullmatch(r"- Addresses:\s+(.*)", node.line.strip())
+        match = re.fullmatch(r"- Addresses:\s+(.*)", node.line.strip())
         conditions = node.at("Conditions")
-        if found is not None and conditions is not None:
+        if match is not None and conditions is not None:
             ready = conditions["Ready"] != "false"
-            listed.append({"addresses": found[1].split(", "), "conditions": {"ready": ready}})
+            entries.append({"addresses": match[1].split(", "), "conditions": {"ready": ready}})
     ports = root.at("Ports")
     return {
         "addressType": root["AddressType"],
-        "endpoints": listed,
+        "endpoints": entries,
         "ports": _ports(ports) if ports is not None else [],
     }
 
 
 def _ports(node: Node) -> list[Object]:
-    """``Name  Port  Protocol``."""
+    """Parse a table with Name, Port and Protocol columns."""
     rows = [line.line.split() for line in node.below[2:]]
     return [
         {"port": number(row[1]), "protocol": row[2], **({"name": row[0]} if row[0] != "<unset>" else {})}

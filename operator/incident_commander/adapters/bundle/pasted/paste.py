@@ -1,4 +1,4 @@
-"""A bundle of what was pasted: objects by their kinds, logs by their containers, and what could not be known."""
+"""Assembly of pasted text into a bundle of objects, logs and evidence gaps."""
 
 from __future__ import annotations
 
@@ -46,11 +46,11 @@ from incident_commander.ports import LogPlace, Object
 from incident_commander.ports.recording import UNNAMED
 
 MAX_BYTES = 32 * 1024 * 1024
-"""Of all that is pasted at once; whoever reads it keeps to that."""
-_DEFAULT = "default"
+"""Maximum total input size, enforced by the caller."""
+_DEFAULT_NAMESPACE = "default"
 _NONE = "No resources found"
-"""What kubectl says of a kind of which there is none."""
-_PLACE = re.compile(r"""\s*"?[Nn]amespace"?: +"?([a-z0-9-]+)"?,?$""")
+"""The kubectl message for an empty list."""
+_NAMESPACE_LINE = re.compile(r"""\s*"?[Nn]amespace"?: +"?([a-z0-9-]+)"?,?$""")
 _READER = re.compile(r"\b(?:stern|kail|(?:docker|podman|nerdctl|crictl)\b.* logs|(?:cat|tail|less|grep) .*log)\b")
 """Other commands that print the log of a program."""
 _TOOL = re.compile(
@@ -60,160 +60,166 @@ _NO_LOG = re.compile(
     r"Error from server\b.{0,400}(?:/containerLogs/|\bpods/log\b|is waiting to start|previous terminated container"
     r"|container name must be specified|is not valid for pod)"
 )
-"""What ``kubectl logs`` says in place of a log. Other errors of the server may be the log of a script that asks it."""
-_OF_NODE = re.compile(r"\b(?:journalctl|dmesg|systemctl)\b")
+"""Errors from ``kubectl logs`` itself. Other server errors may be log output of a script that runs kubectl."""
+_NODE_COMMAND = re.compile(r"\b(?:journalctl|dmesg|systemctl)\b")
 _JOURNAL = re.compile(
     r"[A-Z][a-z]{2} [ \d]\d [\d:]{8} \S+ (?:kernel|systemd|kubelet|containerd|dockerd|crio|k3s|rke2|etcd)\b"
 )
-"""What a node says of itself: it is kept as a note."""
+"""Node journal lines, which are stored as notes."""
 _REQUESTS = "SIGNERNAME"
-"""A column of ``kubectl get csr``, which tells who waits for a certificate."""
-_SHOWN = 80
-_ZONES = timedelta(hours=14)
-"""A log that names no zone is later than what has happened elsewhere, where no zone explains it."""
+"""A column that identifies ``kubectl get csr`` output."""
+_MAX_EXCERPT_LENGTH = 80
+_MAX_ZONE_OFFSET = timedelta(hours=14)
+"""The largest difference that a missing time zone can explain."""
 _ORDER = (Form.JSON, Form.YAML, Form.DESCRIPTION, Form.TABLE, Form.SELECTED)
-"""What tells most of an object comes first; it is kept."""
+"""Formats from most to least detailed. Earlier ones take precedence."""
 
 
 @dataclass(slots=True)
-class _Read:
+class _ParsedObjects:
     objects: dict[tuple[Kind, str, str], Object] = field(default_factory=dict)
     asked: dict[Kind, bool] = field(default_factory=dict)
-    """Whether all of a kind was asked for."""
+    """Whether each kind's list is complete."""
     gaps: dict[str, None] = field(default_factory=dict)
     workloads: dict[tuple[Kind, str, str], None] = field(default_factory=dict)
-    """Those whose logs were asked for."""
+    """Workloads named in ``logs`` commands."""
     left: list[Piece] = field(default_factory=list)
-    """Outputs that may say more than the objects that are made of them. They are kept as notes."""
+    """Partly parsed output, which is stored as notes."""
 
     inferred: list[str] = field(default_factory=list)
-    """Fields of objects that are shown, which only their events tell of: ``Kind/namespace/name status.conditions``."""
+    """Fields inferred from events, as ``Kind/namespace/name status.conditions``."""
 
     def leave(self, piece: Piece, *, understood: bool = False) -> None:
         self.left.append(piece)
         if not understood:
-            self.gaps[f"too little to go by, `kubectl describe` tells more: {_first(piece)}"] = None
+            self.gaps[f"not enough detail, use `kubectl describe`: {_first_line(piece)}"] = None
 
     def add(self, kind: Kind, objects: Iterable[Object], *, whole: bool) -> None:
         self.asked[kind] = self.asked.get(kind, False) or whole
-        for one in objects:
-            known = self.objects.setdefault((kind, fields.namespace(one), fields.name(one)), one)
-            complete(known, one)
+        for obj in objects:
+            known = self.objects.setdefault((kind, fields.namespace(obj), fields.name(obj)), obj)
+            complete(known, obj)
 
     def of(self, kind: Kind) -> list[Object]:
-        return [one for (of, _, _), one in self.objects.items() if of is kind]
+        return [obj for (obj_kind, _, _), obj in self.objects.items() if obj_kind is kind]
 
 
 def pasted(contents: Sequence[tuple[str, bytes]], now: datetime) -> Bundle:
-    """A bundle of texts, each with its name. Raises ``BundleError`` where nothing in them is understood."""
-    found = [piece for _, content in contents for piece in pieces(plain_lines(content))]
-    namespace = _namespace(found)
-    at = _captured(found, namespace, now)
-    read = _objects(found, namespace, at)
-    texts = [piece for piece in found if piece.form is Form.TEXT]
-    nodes = [piece for piece in texts if _OF_NODE.search(piece.typed) or any(map(_JOURNAL.match, piece.lines[:3]))]
-    said = [piece for piece in texts if _wanted(piece) and piece not in nodes]
-    if not said and not read.objects:  # a program need not write times or levels
-        said = [piece for piece in texts if piece.command is None and piece not in nodes]
-    visited = [piece.command.visited for piece in found if piece.command and piece.command.visited]
-    logs = _logs(said, visited, read, namespace)
+    """Build a bundle from named texts. Raises ``BundleError`` if none of the input is recognised."""
+    sections = [piece for _, content in contents for piece in pieces(plain_lines(content))]
+    namespace = _infer_namespace(sections)
+    at = _estimate_capture_time(sections, namespace, now)
+    parsed = _parse_objects(sections, namespace, at)
+    texts = [piece for piece in sections if piece.form is Form.TEXT]
+    nodes = [piece for piece in texts if _NODE_COMMAND.search(piece.typed) or any(map(_JOURNAL.match, piece.lines[:3]))]
+    log_pieces = [piece for piece in texts if _is_log_piece(piece) and piece not in nodes]
+    if not log_pieces and not parsed.objects:  # logs may lack timestamps and levels
+        log_pieces = [piece for piece in texts if piece.command is None and piece not in nodes]
+    visited = [piece.command.visited for piece in sections if piece.command and piece.command.visited]
+    logs = _collect_logs(log_pieces, visited, parsed, namespace)
     for piece in texts:
-        if piece not in said and piece not in nodes and (piece.command is None or piece.command.verb):
-            _add_rest(piece, read)
-    if not read.asked and not logs and not nodes and not any(map(_is_answer, [*texts, *read.left])):
-        raise BundleError(f"nothing here is an output of kubectl or a log; {'; '.join([*read.gaps][:3]) or 'no text'}")
-    known = set(read.objects)
+        if piece not in log_pieces and piece not in nodes and (piece.command is None or piece.command.verb):
+            _add_rest(piece, parsed)
+    if not parsed.asked and not logs and not nodes and not any(map(_is_tool_output, [*texts, *parsed.left])):
+        raise BundleError(f"the input contains no kubectl output or logs; {'; '.join([*parsed.gaps][:3]) or 'no text'}")
+    known = set(parsed.objects)
     typed = (line for piece in texts if piece.command is None for line in piece.lines)
-    _add_told(read, logs, typed, namespace, at)
-    _add_implied(read, logs, at)
-    guessed = [f"{kind.kind}/{place}/{name}" for kind, place, name in read.objects if (kind, place, name) not in known]
+    _add_mentioned_objects(parsed, logs, typed, namespace, at)
+    _add_implied(parsed, logs, at)
+    guessed = [
+        f"{kind.kind}/{scope}/{name}" for kind, scope, name in parsed.objects if (kind, scope, name) not in known
+    ]
     notes = {
         f"{EXTRA}/pasted-{n}.txt": [*filter(None, [piece.typed]), *piece.lines]
-        for n, piece in enumerate([*texts, *read.left], 1)
-        if piece not in said
+        for n, piece in enumerate([*texts, *parsed.left], 1)
+        if piece not in log_pieces
     }
-    kept = {name: "\n".join(map(straight, lines)).encode("utf-8", "replace") for name, lines in notes.items()}
-    return Bundle(Held(_files(read, logs, at, guessed) | kept, []))
+    note_files = {name: "\n".join(map(straight, lines)).encode("utf-8", "replace") for name, lines in notes.items()}
+    return Bundle(Held(_build_files(parsed, logs, at, guessed) | note_files, []))
 
 
-def _logs(said: Sequence[Piece], visited: Sequence[Command], read: _Read, namespace: str) -> dict[LogPlace, list[str]]:
+def _collect_logs(
+    log_pieces: Sequence[Piece], visited: Sequence[Command], parsed: _ParsedObjects, namespace: str
+) -> dict[LogPlace, list[str]]:
     logs: dict[LogPlace, list[str]] = {}
-    pods, services = read.of(kinds.POD), read.of(kinds.SERVICE)
-    for piece in said:
+    pods, services = parsed.of(kinds.POD), parsed.of(kinds.SERVICE)
+    for piece in log_pieces:
         command = asker(piece.lines, piece.command, () if pods else visited)
-        place = (command and command.namespace) or namespace
-        for container, lines in logs_of(piece.lines, command, place, pods, services).items():
+        log_namespace = (command and command.namespace) or namespace
+        for container, lines in logs_of(piece.lines, command, log_namespace, pods, services).items():
             logs.setdefault(container, []).extend(map(straight, lines))
             if command is not None and (kind := named(command.kind)) in WORKLOADS:
-                read.workloads[kind, container.namespace, command.name] = None
+                parsed.workloads[kind, container.namespace, command.name] = None
     return logs
 
 
-def _add_told(
-    read: _Read, logs: Mapping[LogPlace, Sequence[str]], typed: Iterable[str], namespace: str, at: datetime
+def _add_mentioned_objects(
+    parsed: _ParsedObjects, logs: Mapping[LogPlace, Sequence[str]], prose: Iterable[str], namespace: str, at: datetime
 ) -> None:
-    """What controllers log of others, and what somebody quotes in his own words."""
+    """Add Events and Ingresses from controller logs, and Events quoted in prose."""
     events = [event for lines in logs.values() for event in logged.events_in(lines, at)]
-    if not events and not read.asked.get(kinds.EVENT):
-        sick = [pod for pod in read.of(kinds.POD) if fields.condition(pod, "Ready").get("status") != "True"]
-        if len(sick) == 1 or not read.asked.get(kinds.POD):
-            events = list(quoted_in(typed, fields.name(sick[0]) if sick else UNNAMED, namespace, at))
-    ingresses = [one for lines in logs.values() for one in logged.ingresses_in(lines)]
+    if not events and not parsed.asked.get(kinds.EVENT):
+        unready = [pod for pod in parsed.of(kinds.POD) if fields.condition(pod, "Ready").get("status") != "True"]
+        if len(unready) == 1 or not parsed.asked.get(kinds.POD):
+            events = list(quoted_in(prose, fields.name(unready[0]) if unready else UNNAMED, namespace, at))
+    ingresses = [ingress for lines in logs.values() for ingress in logged.ingresses_in(lines)]
     if events:
-        read.add(kinds.EVENT, events, whole=False)
-    if ingresses and not read.asked.get(kinds.INGRESS):
-        read.add(kinds.INGRESS, ingresses, whole=False)
+        parsed.add(kinds.EVENT, events, whole=False)
+    if ingresses and not parsed.asked.get(kinds.INGRESS):
+        parsed.add(kinds.INGRESS, ingresses, whole=False)
 
 
-def _add_implied(read: _Read, logs: Mapping[LogPlace, Sequence[str]], at: datetime) -> None:
-    """Those that logs and events speak of, and the owners of pods."""
-    events = read.of(kinds.EVENT)
-    if not read.asked.get(kinds.POD):  # else those that only events know are gone
-        read.add(kinds.POD, implied.of_events(events), whole=False)
-    read.add(kinds.POD, implied.of_logs(logs, at), whole=False)
-    for kind, one in reported.of_events(events):
-        _add_reported(read, kind, one, events, at)
-    tell_unscheduled(read.of(kinds.POD), events)
-    tell_gated(read.of(kinds.POD), events)
-    for workload in read.workloads:
-        adopt_asked(read.of(kinds.POD), *workload)
-    if runs := list(past_runs(read.of(kinds.POD))):
-        read.add(kinds.JOB, runs, whole=read.asked[kinds.POD])
-    adopt_runs(read.of(kinds.JOB))
-    adopt(read.of(kinds.POD), read.objects)
-    told = {(fields.namespace(one), fields.name(one)) for one in read.of(kinds.ENDPOINTS)}
-    alone = [one for one in read.of(kinds.SERVICE) if (fields.namespace(one), fields.name(one)) not in told]
-    settle_selectors(alone, read.of(kinds.POD), whole=read.asked[kinds.POD])
-    for kind, owner in [*named_owners(read.of(kinds.POD)), *refused_owners(events)]:
-        if fields.mapping(read.objects.get((kind, fields.namespace(owner), fields.name(owner)), {}), "status"):
-            owner.pop("status", None)  # its own count of none that are ready holds
-        read.add(kind, [owner], whole=read.asked[kinds.POD])
+def _add_implied(parsed: _ParsedObjects, logs: Mapping[LogPlace, Sequence[str]], at: datetime) -> None:
+    """Add objects inferred from logs and events, and the pods' owners."""
+    events = parsed.of(kinds.EVENT)
+    if not parsed.asked.get(kinds.POD):  # with a complete pod list, pods seen only in events were deleted
+        parsed.add(kinds.POD, implied.of_events(events), whole=False)
+    parsed.add(kinds.POD, implied.of_logs(logs, at), whole=False)
+    for kind, obj in reported.of_events(events):
+        _add_reported(parsed, kind, obj, events, at)
+    tell_unscheduled(parsed.of(kinds.POD), events)
+    tell_gated(parsed.of(kinds.POD), events)
+    for workload in parsed.workloads:
+        adopt_asked(parsed.of(kinds.POD), *workload)
+    if runs := list(past_runs(parsed.of(kinds.POD))):
+        parsed.add(kinds.JOB, runs, whole=parsed.asked[kinds.POD])
+    adopt_runs(parsed.of(kinds.JOB))
+    adopt(parsed.of(kinds.POD), parsed.objects)
+    with_endpoints = {(fields.namespace(obj), fields.name(obj)) for obj in parsed.of(kinds.ENDPOINTS)}
+    without_endpoints = [
+        obj for obj in parsed.of(kinds.SERVICE) if (fields.namespace(obj), fields.name(obj)) not in with_endpoints
+    ]
+    settle_selectors(without_endpoints, parsed.of(kinds.POD), whole=parsed.asked[kinds.POD])
+    for kind, owner in [*named_owners(parsed.of(kinds.POD)), *refused_owners(events)]:
+        if fields.mapping(parsed.objects.get((kind, fields.namespace(owner), fields.name(owner)), {}), "status"):
+            owner.pop("status", None)  # keep the reported status, even if it has zero ready replicas
+        parsed.add(kind, [owner], whole=parsed.asked[kinds.POD])
 
 
-def _add_reported(read: _Read, kind: Kind, one: Object, events: Sequence[Object], at: datetime) -> None:
-    """What events say of an object, unless a list of all lacks it, or what is shown of it is newer."""
-    shown = read.objects.get((kind, fields.namespace(one), fields.name(one)))
-    if shown is None and read.asked.get(kind):
+def _add_reported(parsed: _ParsedObjects, kind: Kind, obj: Object, events: Sequence[Object], at: datetime) -> None:
+    """Add an object inferred from events, unless a complete list omits it or its shown state is newer."""
+    shown = parsed.objects.get((kind, fields.namespace(obj), fields.name(obj)))
+    if shown is None and parsed.asked.get(kind):
         return
     if shown is not None and not fields.items(shown, "status", "conditions"):
         if kind is kinds.HORIZONTAL_POD_AUTOSCALER and reported.fell_silent(shown, events, at):
             return
-        if fields.items(one, "status", "conditions"):
-            read.inferred.append(f"{reference(shown)} status.conditions")
-    read.add(kind, [one], whole=False)
+        if fields.items(obj, "status", "conditions"):
+            parsed.inferred.append(f"{reference(shown)} status.conditions")
+    parsed.add(kind, [obj], whole=False)
 
 
-def _add_rest(piece: Piece, read: _Read) -> None:
-    """A text that is no log: that there is nothing of a kind, or what nobody understands."""
+def _add_rest(piece: Piece, read: _ParsedObjects) -> None:
+    """Record text that is not a log as an empty list ("No resources found") or as a gap."""
     kind = named(piece.command.kind) if piece.command is not None else None
-    if kind is not None and piece.command is not None and _first(piece).startswith(_NONE):
+    if kind is not None and piece.command is not None and _first_line(piece).startswith(_NONE):
         read.add(kind, [], whole=not piece.command.narrowed)
     else:
-        read.gaps[f"neither an output of kubectl nor a log: {_first(piece)}"] = None
+        read.gaps[f"neither kubectl output nor a log: {_first_line(piece)}"] = None
 
 
-def _wanted(piece: Piece) -> bool:
-    """Whether a text is a log: what kubectl logs printed, or what looks like one."""
+def _is_log_piece(piece: Piece) -> bool:
+    """Return True if the piece is the output of a log command or looks like a log."""
     if piece.command is None:
         return is_log(piece.lines)
     if piece.command.verb == "logs":
@@ -221,39 +227,42 @@ def _wanted(piece: Piece) -> bool:
     return not piece.command.verb and _READER.search(piece.typed) is not None
 
 
-def _is_answer(piece: Piece) -> bool:
-    """Whether it is what a program says to somebody who changes a cluster: why it refused, mostly."""
+def _is_tool_output(piece: Piece) -> bool:
+    """Return True if the piece is output of a cluster management tool, typically an error."""
     return _TOOL.search(piece.typed) is not None or _REQUESTS in piece.lines[0].split()
 
 
-def _first(piece: Piece) -> str:
-    return next(line.strip() for line in piece.lines if line.strip())[:_SHOWN]
+def _first_line(piece: Piece) -> str:
+    return next(line.strip() for line in piece.lines if line.strip())[:_MAX_EXCERPT_LENGTH]
 
 
-def _namespace(found: Sequence[Piece]) -> str:
-    """That of the commands, else of what is described or saved: tables and logs do not name it."""
-    commands = [piece.command for piece in found if piece.command is not None]
-    # Who names kube-system in some commands alone has asked for the other things elsewhere.
-    kinds_asked = (named(command.kind) for command in commands if not command.namespace)
-    elsewhere = any(kind is not None and kind.namespaced for kind in kinds_asked)
-    asked = (command.namespace for command in commands if not (elsewhere and command.namespace == SYSTEM))
-    told = (_PLACE.match(line) for piece in found if piece.form in _ORDER for line in piece.lines)
-    return next((name for name in (*asked, *(line[1] for line in told if line is not None)) if name), _DEFAULT)
+def _infer_namespace(sections: Sequence[Piece]) -> str:
+    """Infer the default namespace from commands, else from objects. Tables and logs do not show it."""
+    commands = [piece.command for piece in sections if piece.command is not None]
+    # If only some commands name kube-system, the others target a different namespace.
+    unscoped_kinds = (named(command.kind) for command in commands if not command.namespace)
+    elsewhere = any(kind is not None and kind.namespaced for kind in unscoped_kinds)
+    from_commands = (command.namespace for command in commands if not (elsewhere and command.namespace == SYSTEM))
+    from_output = (_NAMESPACE_LINE.match(line) for piece in sections if piece.form in _ORDER for line in piece.lines)
+    return next(
+        (name for name in (*from_commands, *(line[1] for line in from_output if line is not None)) if name),
+        _DEFAULT_NAMESPACE,
+    )
 
 
-def _captured(found: Sequence[Piece], namespace: str, now: datetime) -> datetime:
-    """When it was: by the newest time in it, and by how long ago a pod or Job began whose start is known."""
-    objects = _objects([piece for piece in found if piece.form is not Form.TABLE], namespace, now)
+def _estimate_capture_time(sections: Sequence[Piece], namespace: str, now: datetime) -> datetime:
+    """Estimate the capture time from the newest timestamp and the ages of pods and Jobs with known start times."""
+    objects = _parse_objects([piece for piece in sections if piece.form is not Form.TABLE], namespace, now)
     events = objects.of(kinds.EVENT)
-    ends = [end_of("\n".join(piece.lines[-50:])) for piece in found if piece.form is Form.TEXT]
-    known = [one for kind in objects.asked if kind is not kinds.EVENT for one in objects.of(kind)]
+    ends = [end_of("\n".join(piece.lines[-50:])) for piece in sections if piece.form is Form.TEXT]
+    known = [obj for kind in objects.asked if kind is not kinds.EVENT for obj in objects.of(kind)]
     newest = newest_fact(known, [], {}, [at for at in ends if at is not None], now)
-    somewhere = (end_of("\n".join(p.lines[-50:]), any_zone=True) for p in found if p.form is Form.TEXT)
-    later = max((at for at in somewhere if at is not None and at < now), default=None)
-    if later is not None and (now - later > _ZONES if newest is None else later - newest > _ZONES):
+    unzoned = (end_of("\n".join(p.lines[-50:]), any_zone=True) for p in sections if p.form is Form.TEXT)
+    later = max((at for at in unzoned if at is not None and at < now), default=None)
+    if later is not None and (now - later > _MAX_ZONE_OFFSET if newest is None else later - newest > _MAX_ZONE_OFFSET):
         newest = later
-    begun = (*objects.of(kinds.POD), *objects.of(kinds.JOB))
-    started = {fields.name(one): fields.moment(one, "status", "startTime") for one in begun}
+    runs = (*objects.of(kinds.POD), *objects.of(kinds.JOB))
+    started = {fields.name(obj): fields.moment(obj, "status", "startTime") for obj in runs}
     for event in events:
         start = started.get(fields.text(event, "involvedObject", "name"))
         since = fields.moment(event, "firstTimestamp")
@@ -263,131 +272,147 @@ def _captured(found: Sequence[Piece], namespace: str, now: datetime) -> datetime
             and since is not None
         ):
             newest = max(newest or start, start + (now - since))
-    at_least = (newest, *_aged(found, objects, namespace, now), *_probed(objects, now))
-    return min(max(filter(None, at_least), default=now), now)
+    lower_bounds = (
+        newest,
+        *_estimate_from_ages(sections, objects, namespace, now),
+        *_estimate_from_probes(objects, now),
+    )
+    return min(max(filter(None, lower_bounds), default=now), now)
 
 
-def _probed(saved: _Read, now: datetime) -> Iterator[datetime]:
-    """Nothing is probed before it starts: a pod has run for at least as long as its probes have failed."""
+def _estimate_from_probes(saved: _ParsedObjects, now: datetime) -> Iterator[datetime]:
+    """Yield lower bounds for the capture time: a pod has run at least as long as its probes have failed."""
     for event in saved.of(kinds.EVENT):
-        place, name = (fields.text(event, "involvedObject", key) for key in ("namespace", "name"))
-        pod, since = saved.objects.get((kinds.POD, place, name)), fields.moment(event, "firstTimestamp")
-        # Only the events of a description are told by their age; saved ones have times of their own.
+        namespace, name = (fields.text(event, "involvedObject", key) for key in ("namespace", "name"))
+        pod, since = saved.objects.get((kinds.POD, namespace, name)), fields.moment(event, "firstTimestamp")
+        # Only described events have relative ages; YAML and JSON events have absolute times.
         if pod is None or since is None or event.get("reason") != "Unhealthy" or fields.created(event) is not None:
             continue
         containers = list(containers_of(pod))
         starts = [fields.moment(pod, "status", "startTime")]
-        if not any(one.restarts for one in containers):  # else it may be an earlier run that was probed
-            runs = (fields.moment(one.status, "state", "running", "startedAt") for one in containers)
+        if not any(container.restarts for container in containers):  # else it may be an earlier run that was probed
+            runs = (fields.moment(container.status, "state", "running", "startedAt") for container in containers)
             starts.append(min(filter(None, runs), default=None))
         yield from (start + (now - since) for start in starts if start is not None)
 
 
-def _aged(found: Sequence[Piece], saved: _Read, namespace: str, now: datetime) -> Iterator[datetime]:
-    """Nothing happens to a pod that waits for its end, or runs on: only a table tells for how long that has been."""
-    listed = _objects([piece for piece in found if saved.of(kinds.POD) and piece.form is Form.TABLE], namespace, now)
+def _estimate_from_ages(
+    sections: Sequence[Piece], saved: _ParsedObjects, namespace: str, now: datetime
+) -> Iterator[datetime]:
+    """Yield capture times by adding a pod's age in a table to its creation or restart timestamp."""
+    listed = _parse_objects(
+        [piece for piece in sections if saved.of(kinds.POD) and piece.form is Form.TABLE], namespace, now
+    )
     for pod in saved.of(kinds.POD):
         row = listed.objects.get((kinds.POD, fields.namespace(pod), fields.name(pod)), {})
-        dated = fields.created if fields.text(pod, "metadata", "deletionTimestamp") else _restarted
-        if (at := dated(pod)) is not None and (since := dated(row)) is not None:
+        get_time = fields.created if fields.text(pod, "metadata", "deletionTimestamp") else _get_last_restart
+        if (at := get_time(pod)) is not None and (since := get_time(row)) is not None:
             yield at + (now - since)
 
 
-def _restarted(pod: Object) -> datetime | None:
-    ends = (
-        fields.moment(one, "lastState", "terminated", "finishedAt")
-        for one in fields.items(pod, "status", "containerStatuses")
+def _get_last_restart(pod: Object) -> datetime | None:
+    finish_times = (
+        fields.moment(status, "lastState", "terminated", "finishedAt")
+        for status in fields.items(pod, "status", "containerStatuses")
     )
-    return max(filter(None, ends), default=None)
+    return max(filter(None, finish_times), default=None)
 
 
-def _objects(found: Sequence[Piece], namespace: str, at: datetime) -> _Read:
-    read = _Read()
-    for piece in sorted((p for p in found if p.form in _ORDER), key=lambda p: _ORDER.index(p.form)):
+def _parse_objects(sections: Sequence[Piece], namespace: str, at: datetime) -> _ParsedObjects:
+    parsed = _ParsedObjects()
+    for piece in sorted((p for p in sections if p.form in _ORDER), key=lambda p: _ORDER.index(p.form)):
         command = piece.command
-        place = (command.namespace or command.home if command is not None else "") or namespace
+        scope = (command.namespace or command.home if command is not None else "") or namespace
         if piece.form is Form.TABLE:
-            kind, rows = tables.objects_of(piece.lines, command, place, at)
+            kind, rows = tables.objects_of(piece.lines, command, scope, at)
             if kind is None:
-                read.leave(piece)
+                parsed.leave(piece)
             else:
-                read.add(kind, rows, whole=command is None or not command.narrowed)
+                parsed.add(kind, rows, whole=command is None or not command.narrowed)
         elif piece.form is Form.DESCRIPTION:
-            asked = resource(command.kind) if command is not None else None
+            requested = resource(command.kind) if command is not None else None
             name = command.described if command is not None else ""
-            objects, strange = descriptions.objects_in([straight(line) for line in piece.lines], asked, name, place, at)
-            if strange:
-                read.gaps[f"descriptions of this kind are not read, -o yaml is: {strange}"] = None
-            for one in objects:
-                named_so = one["apiVersion"], one["kind"]
-                of = kinds.kind_of(*named_so) or kinds.custom_kind(*named_so, namespaced=bool(fields.namespace(one)))
-                if of is not None:
-                    read.add(of, [one], whole=command is not None and not command.narrowed and of is not kinds.EVENT)
+            objects, unsupported = descriptions.objects_in(
+                [straight(line) for line in piece.lines], requested, name, scope, at
+            )
+            if unsupported:
+                parsed.gaps[f"cannot parse this description, use -o yaml: {unsupported}"] = None
+            for obj in objects:
+                type_meta = obj["apiVersion"], obj["kind"]
+                obj_kind = kinds.kind_of(*type_meta) or kinds.custom_kind(
+                    *type_meta, namespaced=bool(fields.namespace(obj))
+                )
+                if obj_kind is not None:
+                    parsed.add(
+                        obj_kind,
+                        [obj],
+                        whole=command is not None and not command.narrowed and obj_kind is not kinds.EVENT,
+                    )
         elif piece.form is Form.SELECTED and command is not None:
-            _add_selected(piece, command, read, place)
+            _add_selected(piece, command, parsed, scope)
         else:
-            _add_saved(piece, read, place)
-    pods = read.of(kinds.POD)
-    adopt(pods, read.objects)
+            _add_manifests(piece, parsed, scope)
+    pods = parsed.of(kinds.POD)
+    adopt(pods, parsed.objects)
     settle_jobs(pods)
-    count_ready([*read.of(kinds.REPLICA_SET), *read.of(kinds.STATEFUL_SET)], pods)
-    settle_ports(read.of(kinds.SERVICE), pods, read.of(kinds.DEPLOYMENT))
-    settle_nodes(pods, read.of(kinds.NODE) if read.asked.get(kinds.NODE) else [])
-    return read
+    count_ready([*parsed.of(kinds.REPLICA_SET), *parsed.of(kinds.STATEFUL_SET)], pods)
+    settle_ports(parsed.of(kinds.SERVICE), pods, parsed.of(kinds.DEPLOYMENT))
+    settle_nodes(pods, parsed.of(kinds.NODE) if parsed.asked.get(kinds.NODE) else [])
+    return parsed
 
 
-def _add_selected(piece: Piece, command: Command, read: _Read, namespace: str) -> None:
-    """A kind of Kubernetes' own only gains them: by itself it would seem to lack all that was not asked for."""
-    kind, taken = resource(command.kind), False
+def _add_selected(piece: Piece, command: Command, parsed: _ParsedObjects, namespace: str) -> None:
+    """Merge selected fields. Built-in objects must already exist, or their other fields would appear unset."""
+    kind, merged = resource(command.kind), False
     if kind is None:
-        read.leave(piece)
+        parsed.leave(piece)
         return
-    for one in selected.objects_of([straight(line) for line in piece.lines], command):
-        one["metadata"] = ({"namespace": namespace} if kind.namespaced else {}) | one["metadata"]
-        known = read.objects.get((kind, fields.namespace(one), fields.name(one)))
+    for obj in selected.objects_of([straight(line) for line in piece.lines], command):
+        obj["metadata"] = ({"namespace": namespace} if kind.namespaced else {}) | obj["metadata"]
+        known = parsed.objects.get((kind, fields.namespace(obj), fields.name(obj)))
         if known is not None:
-            complete_selected(known, one)
+            complete_selected(known, obj)
         elif kind not in kinds.ALL:
-            read.add(kind, [one | {"apiVersion": kind.api_version, "kind": kind.kind}], whole=False)
-        taken = taken or known is not None or kind not in kinds.ALL
-    read.leave(piece, understood=taken)
+            parsed.add(kind, [obj | {"apiVersion": kind.api_version, "kind": kind.kind}], whole=False)
+        merged = merged or known is not None or kind not in kinds.ALL
+    parsed.leave(piece, understood=merged)
 
 
-def _add_saved(piece: Piece, read: _Read, namespace: str) -> None:
-    """``namespace``: of what names none, as manifests do."""
+def _add_manifests(piece: Piece, parsed: _ParsedObjects, namespace: str) -> None:
+    """Add objects from YAML or JSON, defaulting to ``namespace``."""
     text = "\n".join(piece.lines)
     name = f"pasted.{piece.form.value.lower()}"
-    # Strings of JSON have no line ends: what breaks lines does no harm without any.
-    whole = ["".join(piece.lines)] if piece.form is Form.JSON else []
-    for written in (text, straight(text), *whole):
+    # JSON strings contain no raw newlines, so wrapped lines can be rejoined.
+    unwrapped = ["".join(piece.lines)] if piece.form is Form.JSON else []
+    for variant in (text, straight(text), *unwrapped):
         try:
-            saved = objects_by_kind(name, written.encode())
+            saved = objects_by_kind(name, variant.encode())
         except Broken as error:
             failed = str(error)
             continue
         for kind, objects in saved.of_kinds.items():
-            for one in objects if kind.namespaced else ():
-                one["metadata"] = {"namespace": namespace} | fields.mapping(one, "metadata")
+            for obj in objects if kind.namespaced else ():
+                obj["metadata"] = {"namespace": namespace} | fields.mapping(obj, "metadata")
             narrowed = piece.command is not None and piece.command.narrowed
-            read.add(kind, objects, whole=not (saved.cut_off or narrowed) and len(objects) != 1)
-        read.gaps |= dict.fromkeys(f"not a kind that is read: {kind}" for kind in saved.strange)
+            parsed.add(kind, objects, whole=not (saved.cut_off or narrowed) and len(objects) != 1)
+        parsed.gaps |= dict.fromkeys(f"unsupported kind: {kind}" for kind in saved.strange)
         return
-    read.gaps[failed] = None
+    parsed.gaps[failed] = None
 
 
-def _files(
-    read: _Read, logs: Mapping[LogPlace, Sequence[str]], at: datetime, guessed: Sequence[str]
+def _build_files(
+    parsed: _ParsedObjects, logs: Mapping[LogPlace, Sequence[str]], at: datetime, guessed: Sequence[str]
 ) -> dict[str, bytes]:
     manifest = {
         "version": VERSION,
         "capturedAt": stamp(at),
-        "partial": [kind.resource for kind, whole in read.asked.items() if not whole],
-        "implied": [*guessed, *read.inferred],
-        "gaps": list(read.gaps),
+        "partial": [kind.resource for kind, whole in parsed.asked.items() if not whole],
+        "implied": [*guessed, *parsed.inferred],
+        "gaps": list(parsed.gaps),
     }
     files = {MANIFEST: json.dumps(manifest).encode()}
-    for kind in read.asked:
-        files[objects_path(kind)] = json.dumps({"items": read.of(kind)}).encode()
-    for place, lines in logs.items():
-        files[log_path(place)] = "\n".join(lines).encode("utf-8", "replace")
+    for kind in parsed.asked:
+        files[objects_path(kind)] = json.dumps({"items": parsed.of(kind)}).encode()
+    for source, lines in logs.items():
+        files[log_path(source)] = "\n".join(lines).encode("utf-8", "replace")
     return files

@@ -1,4 +1,4 @@
-"""Where one output ends and the next begins, in a text that has several."""
+"""Splitting of pasted text into the outputs of separate commands."""
 
 from __future__ import annotations
 
@@ -17,29 +17,29 @@ _FENCE = re.compile(r"^\s*(?:```|~~~)[\w-]*$")
 _HEADER = re.compile(r"^(?:NAMESPACE\s+)?(?:NAME|LAST SEEN|REVISION)(?:\s+[A-Z][A-Z0-9()./-]*)+$")
 _DESCRIBED = re.compile(r"^Name: +\S+$")
 _RELEASED = re.compile(r"^NAME: \S+$")
-"""What Helm prints of a release."""
-_BESIDE = re.compile(r"^(?:Namespace|Roles|Labels|StorageClass|Priority|Selector|Annotations):")
-"""One of these stands in the first lines of every description."""
-_NEAR = 8
+"""The first line of ``helm status``."""
+_HEADER_FIELD = re.compile(r"^(?:Namespace|Roles|Labels|StorageClass|Priority|Selector|Annotations):")
+"""Fields of which at least one appears near the top of every description."""
+_LOOKAHEAD_LINES = 8
 _SECTION = re.compile(r"(?:(?:Init )?Containers|Conditions|Volumes|Spec|Status|Pod Template|Events):")
-"""What is below it is enough, where a command says whose it is: ``kubectl describe pod web-1 | tail``."""
+"""A section heading, which starts a description after a command such as ``kubectl describe pod web-1 | tail``."""
 _TITLE = re.compile(r"[A-Z][\w ./()-]*:")
 _WITH_TABLES, _HEAD = "Sync Status:", 25
-"""Argo CD has tables below the first lines, whose rows begin at the left."""
-_NARROWEST = 60
-"""Columns of a terminal or a mail that breaks lines."""
+"""Identifies Argo CD output, whose unindented table rows are not wrapped lines."""
+_MIN_WRAP_WIDTH = 60
+"""The narrowest width at which terminals or mail clients wrap lines."""
 _YAML = re.compile(r"^(?:- )?(?:apiVersion: *[\w./-]+|kind: *\w+|items:)$")
 _IN_YAML = re.compile(r"^(?:$|[ #-]|[\w.-]+:(?: |$)|\.\.\.$)")
 _JSON = re.compile(r'^\[?\{?$|^\[?\{ *"(?:apiVersion|kind|items|metadata)"')
 _OBJECT = re.compile(r'"(?:apiVersion|kind|items)" *:')
-_SAID = re.compile(
+_CHAT_PREFIX = re.compile(
     r"^(?:\[?\d{1,2}:\d{2}(?::\d{2})?(?: ?[AP]M)?(?:, \d[\d/.]+)?\]? +)?<?[\w@][\w .@-]{0,40}>?: +(?P<rest>\S.*)$"
 )
-"""What somebody says in a chat, in front of the first line that he pastes: ``[10:42, 1/12/2026] Alice: ...``."""
+"""A chat prefix on the first pasted line, such as ``[10:42, 1/12/2026] Alice: ...``."""
 
 
 class Form(enum.Enum):
-    """What a piece looks like."""
+    """The format of a piece."""
 
     TABLE = "a table of kubectl get"
     DESCRIPTION = "an output of kubectl describe"
@@ -51,7 +51,7 @@ class Form(enum.Enum):
 
 @dataclass(slots=True)
 class Piece:
-    """Lines of one form. ``command``: that above them, if there is one."""
+    """Consecutive lines in one format, with the preceding command if any."""
 
     form: Form
     command: Command | None
@@ -59,23 +59,23 @@ class Piece:
     typed: str = ""
     """The line with the command, whose prompt may name the machine."""
     moved: int = 0
-    """Columns by which its lines stood further right."""
+    """Columns of lost indentation to restore."""
 
 
 def pieces(lines: Sequence[str]) -> Iterator[Piece]:
-    """In their order; those without any text are left out."""
-    for piece in _pieces(lines):
+    """Yield the non-empty pieces in order."""
+    for piece in _split_pieces(lines):
         if piece.form in (Form.TEXT, Form.TABLE) and piece.command and is_selected(piece.lines, piece.command):
             piece.form = Form.SELECTED
         yield piece
 
 
-def _pieces(lines: Sequence[str]) -> Iterator[Piece]:
+def _split_pieces(lines: Sequence[str]) -> Iterator[Piece]:
     above: Command | None = None
     current = Piece(Form.TEXT, None)
-    for place, written in enumerate(lines):
-        line = _first_words(written, lines, place)
-        command = None if _of_program(line, above, current) else command_in(line)
+    for index, raw_line in enumerate(lines):
+        line = _strip_chat_prefix(raw_line, lines, index)
+        command = None if _is_logged_trace(line, above, current) else command_in(line)
         if command is not None or _FENCE.match(line):
             if any(current.lines):
                 yield current
@@ -83,16 +83,18 @@ def _pieces(lines: Sequence[str]) -> Iterator[Piece]:
             above = command or above
             current = Piece(Form.TEXT, above, typed=line if command is not None else "")
             continue
-        logged = above is not None and above.verb == "logs"
-        form = None if logged else _form(line, lines, place, current)
-        part = (
-            fragment_at(lines, place, _asked(current)) if not logged and (form or current.form) is Form.TEXT else None
+        in_log = above is not None and above.verb == "logs"
+        form = None if in_log else _detect_boundary(line, lines, index, current)
+        fragment = (
+            fragment_at(lines, index, _get_pending_describe(current))
+            if not in_log and (form or current.form) is Form.TEXT
+            else None
         )
-        if part is not None:
+        if fragment is not None:
             if any(current.lines):
                 yield current
-            whose = above if above is not None and above.described else part.command
-            current = Piece(Form.DESCRIPTION, whose, [*part.above], moved=part.moved)
+            source = above if above is not None and above.described else fragment.command
+            current = Piece(Form.DESCRIPTION, source, [*fragment.above], moved=fragment.moved)
         elif form is not None:
             if any(current.lines):
                 yield current
@@ -109,51 +111,51 @@ def _pieces(lines: Sequence[str]) -> Iterator[Piece]:
         yield current
 
 
-def _asked(current: Piece) -> Command | None:
-    """``kubectl describe`` of one object, where nothing of its output has come yet."""
+def _get_pending_describe(current: Piece) -> Command | None:
+    """Return the piece's command if it describes one object and has no output yet."""
     command = current.command
     return command if command is not None and command.described and not any(current.lines) else None
 
 
-def _of_program(line: str, above: Command | None, current: Piece) -> bool:
-    """Whether a command that a shell traced stands in the log of a program, which was asked for without a trace."""
+def _is_logged_trace(line: str, above: Command | None, current: Piece) -> bool:
+    """Return True if a shell trace line belongs to a container's log rather than the user's session."""
     return above is not None and above.verb == "logs" and line.startswith("+") and not current.typed.startswith("+")
 
 
-def _first_words(line: str, lines: Sequence[str], place: int) -> str:
-    """Without who says it, where what follows is an output or a command."""
-    said = _SAID.match(line)
-    if said is None:
+def _strip_chat_prefix(line: str, lines: Sequence[str], index: int) -> str:
+    """Remove a chat prefix if a command or its output follows."""
+    match = _CHAT_PREFIX.match(line)
+    if match is None:
         return line
-    rest = said["rest"]
-    begins = command_in(rest) or _begins(rest, lines, place)
+    rest = match["rest"]
+    begins = command_in(rest) or _detect_format(rest, lines, index)
     return rest if begins else line
 
 
-def _form(line: str, lines: Sequence[str], place: int, current: Piece) -> Form | None:
-    """The form of what begins with a line; None where it goes on."""
+def _detect_boundary(line: str, lines: Sequence[str], index: int, current: Piece) -> Form | None:
+    """Return the format of the piece that starts at this line, or None if the current piece continues."""
     inside = current.form in (Form.YAML, Form.JSON) and any(current.lines)
-    if inside and (_IN_YAML.match(line) if current.form is Form.YAML else not _closed(current)):
+    if inside and (_IN_YAML.match(line) if current.form is Form.YAML else not _is_json_complete(current)):
         return None
-    begins = _begins(line, lines, place)
+    begins = _detect_format(line, lines, index)
     if begins is not None:
         return begins
-    told = current.form is Form.TEXT and current.command is not None and current.command.described
-    if told and _SECTION.fullmatch(line):
+    after_describe = current.form is Form.TEXT and current.command is not None and current.command.described
+    if after_describe and _SECTION.fullmatch(line):
         return Form.DESCRIPTION
     if current.form is not Form.TABLE and heading(line):
         return Form.TABLE
     if not line:
         return Form.TEXT if current.form is Form.TABLE else None
-    over = inside or (current.form is Form.DESCRIPTION and _after_events(current) and not line[0].isspace())
-    return Form.TEXT if over else None
+    finished = inside or (current.form is Form.DESCRIPTION and _after_events(current) and not line[0].isspace())
+    return Form.TEXT if finished else None
 
 
-def _begins(line: str, lines: Sequence[str], place: int) -> Form | None:
+def _detect_format(line: str, lines: Sequence[str], index: int) -> Form | None:
     if _HEADER.match(line):
         return Form.TABLE
-    near = slice(place + 1, place + 1 + _NEAR)
-    if _DESCRIBED.match(line) and any(map(_BESIDE.match, lines[near])):
+    near = slice(index + 1, index + 1 + _LOOKAHEAD_LINES)
+    if _DESCRIBED.match(line) and any(map(_HEADER_FIELD.match, lines[near])):
         return Form.DESCRIPTION
     if _RELEASED.match(line) and any(below.startswith("LAST DEPLOYED:") for below in lines[near]):
         return Form.DESCRIPTION
@@ -165,18 +167,18 @@ def _begins(line: str, lines: Sequence[str], place: int) -> Form | None:
 
 
 def _is_wrapped(line: str, piece: Piece) -> bool:
-    """Whether it goes on with a line that was broken: nothing else begins so at the left of a description."""
-    broken = bool(piece.lines) and len(piece.lines[-1]) >= _NARROWEST
+    """Return True if an unindented line continues a wrapped line of a description."""
+    broken = bool(piece.lines) and len(piece.lines[-1]) >= _MIN_WRAP_WIDTH
     if not broken or line.startswith("  ") or _TITLE.match(line) is not None:
         return False
     return not any(above.startswith(_WITH_TABLES) for above in piece.lines[:_HEAD])
 
 
-def _closed(piece: Piece) -> bool:
-    """Whether JSON is at its end: kubectl indents all but the first line and the last."""
+def _is_json_complete(piece: Piece) -> bool:
+    """Return True if the JSON is complete. kubectl indents all lines except the first and last."""
     return piece.lines[-1] in ("}", "]") or (len(piece.lines) == 1 and piece.lines[0].endswith(("}", "]")))
 
 
 def _after_events(piece: Piece) -> bool:
-    """A description ends with its events, and an empty line."""
+    """Return True if the description has passed its Events section and a blank line."""
     return not piece.lines[-1] and any(line.startswith("Events:") for line in piece.lines)

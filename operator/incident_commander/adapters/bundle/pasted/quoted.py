@@ -1,4 +1,4 @@
-"""Messages of events that somebody quotes without their table: what they say, of the pod that he shows, if any.
+"""Recognition of event messages quoted in prose.
 
 The kubelet's are in https://github.com/kubernetes/kubernetes/tree/master/pkg/kubelet, those about volumes in
 ``pkg/volume/util/operationexecutor``.
@@ -24,18 +24,18 @@ _REASONS = {
 }
 _QUOTED = re.compile("|".join(f"(?P<{reason}>{message})" for reason, message in _REASONS.items()))
 _SIGNS = ("nodes are available: ", "volume", " probe ", "pod sandbox", "pull", "Error: ", "ack-off ")
-_MOST = 20
+_MAX_EVENTS = 20
 
 
 def quoted_in(lines: Iterable[str], pod: str, namespace: str, at: datetime) -> Iterator[Object]:
-    """The first few, each once."""
-    done: set[str] = set()
+    """Yield a limited number of distinct Events for the pod from quoted messages."""
+    seen: set[str] = set()
     for line in lines:
-        found = _QUOTED.search(line) if any(sign in line for sign in _SIGNS) else None
-        if found is None or found[0] in done:
+        match = _QUOTED.search(line) if any(sign in line for sign in _SIGNS) else None
+        if match is None or match[0] in seen:
             continue
-        done.add(found[0])
+        seen.add(match[0])
         involved = {"kind": "Pod", "apiVersion": "v1", "name": pod, "namespace": namespace}
-        yield event("Warning", str(found.lastgroup), found[0].strip(), "", involved, ("", "", "1"), at)
-        if len(done) >= _MOST:
+        yield event("Warning", str(match.lastgroup), match[0].strip(), "", involved, ("", "", "1"), at)
+        if len(seen) >= _MAX_EVENTS:
             return

@@ -16,32 +16,32 @@ from incident_commander.ports import Object
 
 RELEASE = Kind("helm.sh", "v3", "releases", "Release")
 _PENDING = "pending-"
-_PATIENCE = timedelta(minutes=15)
-"""Helm itself gives up after five minutes, unless it is told to wait longer."""
+_STALLED_AFTER = timedelta(minutes=15)
+"""Well above Helm's default timeout of five minutes."""
 
 
 def described(root: Node, place: str, at: datetime) -> Object | None:
-    """What ``helm status`` prints, and ``helm upgrade`` when it is done; None for anything else."""
+    """Parse ``helm status`` or ``helm upgrade`` output, or return None for other output."""
     if "LAST DEPLOYED" not in root:
         return None
     row = {key: root[key] for key in ("NAME", "NAMESPACE", "STATUS", "REVISION", "DESCRIPTION")}
-    return _release(row | {"UPDATED": root["LAST DEPLOYED"]}, "", place, at)
+    return _build_release(row | {"UPDATED": root["LAST DEPLOYED"]}, "", place, at)
 
 
 def listed(rows: Sequence[Mapping[str, str]], name: str, place: str, at: datetime) -> list[Object]:
-    """A release in each row, or the history of the one with this name, of which the last row counts."""
+    """Parse every row of ``helm list``, or the last row of ``helm history``."""
     history = "DESCRIPTION" in rows[0]
-    return [_release(row, name, place, at) for row in (rows[-1:] if history else rows) if row.get("NAME", name)]
+    return [_build_release(row, name, place, at) for row in (rows[-1:] if history else rows) if row.get("NAME", name)]
 
 
-def _release(row: Mapping[str, str], name: str, place: str, at: datetime) -> Object:
-    state, said = row.get("STATUS", ""), row.get("DESCRIPTION", "")
-    metadata: Object = {"name": row.get("NAME", name), "namespace": row.get("NAMESPACE") or place}
-    status: Object = {"phase": state, "revision": row.get("REVISION", ""), "message": said}
-    changed = _time(row.get("UPDATED", ""))
+def _build_release(row: Mapping[str, str], name: str, namespace: str, at: datetime) -> Object:
+    state, description = row.get("STATUS", ""), row.get("DESCRIPTION", "")
+    metadata: Object = {"name": row.get("NAME", name), "namespace": row.get("NAMESPACE") or namespace}
+    status: Object = {"phase": state, "revision": row.get("REVISION", ""), "message": description}
+    changed = _parse_time(row.get("UPDATED", ""))
     if changed is not None:
         metadata["creationTimestamp"] = stamp(changed)
-    if state.startswith(_PENDING) and changed is not None and at - changed > _PATIENCE:
+    if state.startswith(_PENDING) and changed is not None and at - changed > _STALLED_AFTER:
         message = (
             f"revision {status['revision']} is {state}: another operation (install/upgrade/rollback) is in progress"
         )
@@ -57,8 +57,8 @@ def _release(row: Mapping[str, str], name: str, place: str, at: datetime) -> Obj
     return RELEASE.body(metadata=metadata, status=status)
 
 
-def _time(text: str) -> datetime | None:
-    """``Thu Nov 19 14:07:31 2020`` names no zone."""
+def _parse_time(text: str) -> datetime | None:
+    """Parse a Helm timestamp, assuming UTC for the format ``Thu Nov 19 14:07:31 2020``."""
     try:
         return datetime.strptime(text, "%a %b %d %H:%M:%S %Y").replace(tzinfo=UTC)
     except ValueError:

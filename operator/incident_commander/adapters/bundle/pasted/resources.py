@@ -1,6 +1,6 @@
-"""Kinds by the words that people type for them: ``po``, ``deployments.apps``, ``certs``.
+"""Resolution of resource names such as ``po`` and ``deployments.apps`` to kinds.
 
-Of custom resources a table of kubectl names neither the kind nor its group: these are those that are asked about most.
+Common custom resources are listed here, because kubectl tables show neither kind nor group.
 """
 
 from __future__ import annotations
@@ -38,7 +38,7 @@ _SHORT = {
     "crd": kinds.CUSTOM_RESOURCE_DEFINITION,
     "ev": kinds.EVENT,
 }
-"""As ``kubectl api-resources`` has them."""
+"""Short names from ``kubectl api-resources``."""
 _CUSTOM = {
     "acme.cert-manager.io": "Challenge Order",
     "argoproj.io": "Application:app ApplicationSet:appset AppProject:appproj Rollout:ro Workflow:wf CronWorkflow:cwf "
@@ -76,49 +76,49 @@ _CUSTOM = {
     "ceph.rook.io": "CephCluster CephBlockPool CephFilesystem CephObjectStore",
     "elbv2.k8s.aws": "TargetGroupBinding",
 }
-"""By their groups, each with its short name; a star stands before those of no namespace. Who comes first is meant."""
+"""``Kind:shortname`` entries by API group. ``*`` marks cluster scope. The first entry wins on a name clash."""
 
 
 @cache
-def _custom() -> dict[str, Kind]:
-    found: dict[str, Kind] = {}
+def _index_custom_kinds() -> dict[str, Kind]:
+    by_name: dict[str, Kind] = {}
     for group, listed in _CUSTOM.items():
         for entry in listed.split():
             name, _, short = entry.removeprefix("*").partition(":")
-            many = f"{name.lower()}s" if name.endswith(("ay", "ey")) else ""  # the guess would be "gatewaies"
+            plural = f"{name.lower()}s" if name.endswith(("ay", "ey")) else ""  # the guess would be "gatewaies"
             kind = kinds.kind_of(f"{group}/v1", name) or kinds.custom_kind(
-                f"{group}/v1", name, many, namespaced=not entry.startswith("*")
+                f"{group}/v1", name, plural, namespaced=not entry.startswith("*")
             )
             if kind is None:
                 continue
             for word in (f"{kind.plural}.{group}", f"{name.lower()}.{group}", kind.plural, name.lower(), short):
-                found.setdefault(word, kind)
-    return found
+                by_name.setdefault(word, kind)
+    return by_name
 
 
 @lru_cache(1024)
 def named(word: str) -> Kind | None:
-    """The kind that a word on a command line or before a name means; None of one that is not known."""
+    """Return the known kind for a resource name, or None."""
     wanted = word.lower()
     known = (
         kind
         for kind in kinds.ALL
         if wanted in (kind.kind.lower(), f"{kind.kind.lower()}.{kind.group}", kind.plural, kind.resource)
     )
-    return _SHORT.get(wanted) or next(known, None) or (_custom().get(wanted) if wanted else None)
+    return _SHORT.get(wanted) or next(known, None) or (_index_custom_kinds().get(wanted) if wanted else None)
 
 
 _PLURALS = (("ies", "y"), ("sses", "ss"), ("xes", "x"), ("s", ""))
 _NO_CUSTOM = frozenset(("", "all", "componentstatuses", "componentstatus", "cs", "csidrivers", "csinodes", "csr"))
-"""Several kinds, none, and some of Kubernetes' own that say nothing of use."""
+"""Names that must not be treated as custom resources."""
 
 
 @lru_cache(1024)
 def resource(word: str) -> Kind | None:
-    """The same, also of a custom resource that is not known: ``widgets.example.org`` tells its group."""
-    found = named(word)
-    if found is not None or word.lower() in _NO_CUSTOM or not word.replace("-", "").replace(".", "").isalnum():
-        return found
+    """Return the kind for a resource name, guessing unknown ones such as ``widgets.example.org``."""
+    kind = named(word)
+    if kind is not None or word.lower() in _NO_CUSTOM or not word.replace("-", "").replace(".", "").isalnum():
+        return kind
     plural, _, group = word.lower().partition(".")
-    one = next((plural[: -len(end)] + short for end, short in _PLURALS if plural.endswith(end)), plural)
-    return kinds.custom_kind(f"{group or UNNAMED}/v1", one.capitalize())
+    singular = next((plural[: -len(end)] + short for end, short in _PLURALS if plural.endswith(end)), plural)
+    return kinds.custom_kind(f"{group or UNNAMED}/v1", singular.capitalize())

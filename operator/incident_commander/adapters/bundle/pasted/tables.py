@@ -1,6 +1,6 @@
 """Objects from the tables that ``kubectl get`` prints: names, states and ages, and little else.
 
-What the cells say is in
+The columns are defined in
 https://github.com/kubernetes/kubernetes/blob/master/pkg/printers/internalversion/printers.go
 """
 
@@ -27,14 +27,14 @@ Row = Mapping[str, str]
 
 _RESTARTS = re.compile(r"(?P<count>\d+)(?: \((?P<last>\w+) ago\))?")
 _NOW = timedelta(0)
-_BACK_OFF = timedelta(minutes=5)
-"""The kubelet waits no longer (https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#restart-policy)."""
+_MAX_BACKOFF = timedelta(minutes=5)
+"""Maximum restart backoff (https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#restart-policy)."""
 _CODE = re.compile(r"(?:ExitCode|Signal):(?P<code>\d+)")
-_ENDED = {"Completed": 0, "OOMKilled": 137}
+_EXIT_CODES = {"Completed": 0, "OOMKilled": 137}
 """Exit codes that are known by the reason."""
-_FAILED = frozenset(("Error", "ContainerCannotRun", "DeadlineExceeded", "StartError", *_ENDED))
+_FAILED = frozenset(("Error", "ContainerCannotRun", "DeadlineExceeded", "StartError", *_EXIT_CODES))
 _PHASES = frozenset(("Pending", "Running", "Succeeded", "Failed", "Unknown"))
-_OF_PODS = frozenset(
+_POD_FAILURE_REASONS = frozenset(
     (
         "Evicted",
         "NodeLost",
@@ -46,7 +46,7 @@ _OF_PODS = frozenset(
         "Preempting",
     )
 )
-"""Reasons of a pod as a whole, which it ended for."""
+"""Pod-level failure reasons."""
 _LOST = "ContainerStatusUnknown"
 """Of a container that "could not be located when the pod was terminated" (``TerminatePod`` in pkg/kubelet/status)."""
 
@@ -54,54 +54,61 @@ _LOST = "ContainerStatusUnknown"
 def objects_of(
     lines: Sequence[str], command: Command | None, namespace: str, at: datetime
 ) -> tuple[Kind | None, list[Object]]:
-    """None where a table says too little to be of use. ``namespace``: where it has no column of its own."""
+    """Return a table's kind and objects. The kind is None if unsupported, and ``namespace`` is the default."""
     rows = table(lines)
     columns = rows[0].keys() if rows else frozenset()
-    if columns >= _OF_APPLICATIONS:
+    if columns >= _APPLICATION_COLUMNS:
         return applications.APPLICATION, applications.listed(rows)
-    if columns >= _OF_RELEASES:
+    if columns >= _RELEASE_COLUMNS:
         return releases.RELEASE, releases.listed(rows, command.name if command is not None else "", namespace, at)
-    kind = _kind(rows[0], resource(command.kind) if command is not None else None) if rows else None
+    kind = _detect_kind(rows[0], resource(command.kind) if command is not None else None) if rows else None
     if kind is None:
         return None, []
     if kind is kinds.EVENT:
-        of = (resource(row.get("OBJECT", "").partition("/")[0]) for row in rows)
-        places = (row.get("NAMESPACE", namespace) for row in rows)
-        return kind, [events.listed(row, one, place, at) for row, one, place in zip(rows, of, places, strict=True)]
-    # Whoever watches sees a row again when it changes.
+        involved_kinds = (resource(row.get("OBJECT", "").partition("/")[0]) for row in rows)
+        namespaces = (row.get("NAMESPACE", namespace) for row in rows)
+        return kind, [
+            events.listed(row, item, scope, at)
+            for row, item, scope in zip(rows, involved_kinds, namespaces, strict=True)
+        ]
+    # With --watch, a row is repeated on every change.
     newest = {(row.get("NAMESPACE", ""), row["NAME"]): row for row in rows if row.get("NAME")}
-    found = [_object(kind, row, namespace, at) for row in newest.values()]
+    objects = [_parse_row(kind, row, namespace, at) for row in newest.values()]
     for label in command.labels if command is not None else ():
         column = label.rpartition("/")[2].upper()
-        for one, row in zip(found, newest.values(), strict=True):
+        for item, row in zip(objects, newest.values(), strict=True):
             if value := row.get(column):
-                one["metadata"].setdefault("labels", {})[label] = value
-    return kind, found
+                item["metadata"].setdefault("labels", {})[label] = value
+    return kind, objects
 
 
-def _kind(row: Row, asked: Kind | None) -> Kind | None:
-    """By what stands before the name, else by the columns; those of custom resources may be any."""
-    before, slash, _ = row.get("NAME", "").partition("/")
-    told = resource(before) if slash else None
-    if told is None:
-        told = next((kind for columns, kind in _KINDS.items() if columns <= row.keys()), None)
-    if told is None and not row.keys() - _OF_SETS and re.fullmatch(r"\d+/\d+", row.get("READY", "")):
-        told = kinds.STATEFUL_SET
-    if told is None and not row.keys() - _OF_NAMESPACES and row.get("STATUS") in ("Active", "Terminating"):
-        told = kinds.NAMESPACE
-    told = told or asked
-    return told if told is not None and (told in _READERS or told is kinds.EVENT or _is_custom(told)) else None
+def _detect_kind(row: Row, requested: Kind | None) -> Kind | None:
+    """Detect a table's kind from the name prefix, else the columns, else the command."""
+    prefix, slash, _ = row.get("NAME", "").partition("/")
+    detected = resource(prefix) if slash else None
+    if detected is None:
+        detected = next((kind for columns, kind in _KINDS.items() if columns <= row.keys()), None)
+    if detected is None and not row.keys() - _STATEFUL_SET_COLUMNS and re.fullmatch(r"\d+/\d+", row.get("READY", "")):
+        detected = kinds.STATEFUL_SET
+    if detected is None and not row.keys() - _NAMESPACE_COLUMNS and row.get("STATUS") in ("Active", "Terminating"):
+        detected = kinds.NAMESPACE
+    detected = detected or requested
+    return (
+        detected
+        if detected is not None and (detected in _READERS or detected is kinds.EVENT or _is_custom(detected))
+        else None
+    )
 
 
 def _is_custom(kind: Kind) -> bool:
     return kind not in kinds.ALL or kind in (kinds.HTTP_ROUTE, kinds.VERTICAL_POD_AUTOSCALER)
 
 
-_OF_APPLICATIONS = frozenset(("NAME", "STATUS", "HEALTH", "SYNCPOLICY"))
-_OF_RELEASES = frozenset(("REVISION", "UPDATED", "STATUS", "CHART"))
-_OF_SETS = frozenset(("NAMESPACE", "NAME", "READY", "AGE", "CONTAINERS", "IMAGES", "LABELS"))
-_OF_NAMESPACES = frozenset(("NAME", "STATUS", "AGE", "LABELS"))
-"""All columns of tables that have few, and none of their own."""
+_APPLICATION_COLUMNS = frozenset(("NAME", "STATUS", "HEALTH", "SYNCPOLICY"))
+_RELEASE_COLUMNS = frozenset(("REVISION", "UPDATED", "STATUS", "CHART"))
+_STATEFUL_SET_COLUMNS = frozenset(("NAMESPACE", "NAME", "READY", "AGE", "CONTAINERS", "IMAGES", "LABELS"))
+_NAMESPACE_COLUMNS = frozenset(("NAME", "STATUS", "AGE", "LABELS"))
+"""All possible columns of the tables that have no distinctive column."""
 _KINDS: Mapping[frozenset[str], Kind] = {
     frozenset(("LAST SEEN", "REASON", "OBJECT")): kinds.EVENT,
     frozenset(("READY", "STATUS", "RESTARTS")): kinds.POD,
@@ -126,69 +133,69 @@ _KINDS: Mapping[frozenset[str], Kind] = {
 }
 
 
-def _object(kind: Kind, row: Row, namespace: str, at: datetime) -> Object:
+def _parse_row(kind: Kind, row: Row, namespace: str, at: datetime) -> Object:
     metadata: Object = {"name": row["NAME"].rpartition("/")[2]}
     if kind.namespaced:
         metadata["namespace"] = row.get("NAMESPACE", namespace)
     reader = _READERS.get(kind)
-    told = reader(defaultdict(str, row), at) if reader is not None else _custom(row)  # a line may be cut off
-    # Whether a custom resource has a status is not known where the table shows none: it is not called overdue.
-    if (reader is not None or told) and (age := ago(row.get("AGE", ""))) is not None:
+    body = reader(defaultdict(str, row), at) if reader is not None else _parse_custom_row(row)  # a line may be cut off
+    # Omit the age of a custom resource without status columns, or it would appear overdue for a status.
+    if (reader is not None or body) and (age := ago(row.get("AGE", ""))) is not None:
         metadata["creationTimestamp"] = stamp(at - age)
     if (labels := row.get("LABELS", "<none>")) != "<none>":
         metadata["labels"] = dict(label.split("=", 1) for label in labels.split(",") if "=" in label)
-    metadata |= told.pop("metadata", {})
-    return {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata, **told}
+    metadata |= body.pop("metadata", {})
+    return {"apiVersion": kind.api_version, "kind": kind.kind, "metadata": metadata, **body}
 
 
-def _custom(row: Row) -> Object:
-    found = states(row)
-    return {part: told for part, told in (("spec", wishes(row)), ("status", found)) if told}
+def _parse_custom_row(row: Row) -> Object:
+    status = states(row)
+    return {part: value for part, value in (("spec", wishes(row)), ("status", status)) if value}
 
 
-def _pod(row: Row, at: datetime) -> Object:
+def _parse_pod(row: Row, at: datetime) -> Object:
     ready, _, total = row["READY"].partition("/")
     state = row["STATUS"]
     init = state.startswith("Init:")
     reason = state.removeprefix("Init:")
     status: Object = {"phase": "Pending" if init else _phase(reason, row["RESTARTS"])}
-    if state == "Completed" and not number(ready) and _rests(row):
+    if state == "Completed" and not number(ready) and _has_stopped_restarting(row):
         status["phase"] = "Succeeded"
-    if reason in _OF_PODS or reason == _LOST or reason.startswith("OutOf"):
+    if reason in _POD_FAILURE_REASONS or reason == _LOST or reason.startswith("OutOf"):
         status = {"phase": "Failed", "reason": reason}
     elif reason == "Pending":
         status["conditions"] = [{"type": "PodScheduled", "status": "False", "reason": "Unschedulable"}]
     else:
         status["conditions"] = [{"type": "PodScheduled", "status": "True"}]
-        one = _container(reason, row["RESTARTS"], at)
-        other = {"name": UNNAMED, "ready": True, "restartCount": 0, "state": {"running": {}}}
-        other |= {"lastState": one["lastState"]} if "lastState" in one and ready == total else {}
+        affected = _build_container_status(reason, row["RESTARTS"], at)
+        healthy = {"name": UNNAMED, "ready": True, "restartCount": 0, "state": {"running": {}}}
+        healthy |= {"lastState": affected["lastState"]} if "lastState" in affected and ready == total else {}
         if init:
-            status["initContainerStatuses"] = [one]
+            status["initContainerStatuses"] = [affected]
         else:
-            sick = max(0, number(total) - number(ready))
-            status["containerStatuses"] = [one] * sick + [other] * number(ready)
+            unready = max(0, number(total) - number(ready))
+            status["containerStatuses"] = [affected] * unready + [healthy] * number(ready)
     spec: Object = {"containers": [{"name": UNNAMED}] * number(total)}
     if (node := row.get("NODE", "")) not in ("", "<none>"):
         spec["nodeName"] = node
     if status["phase"] in ("Running", "Pending"):
-        well = ready == total and number(total) > 0
-        status.setdefault("conditions", []).append({"type": "Ready", "status": "True" if well else "False"})
+        is_ready = ready == total and number(total) > 0
+        status.setdefault("conditions", []).append({"type": "Ready", "status": "True" if is_ready else "False"})
     deleted = {"metadata": {"deletionTimestamp": stamp(at)}} if state == "Terminating" else {}
     return {"spec": spec, "status": status, **deleted}
 
 
-def _rests(row: Row) -> bool:
-    """Whether it would have been started again by now, if it were to be: by its last restart, else by their rate."""
-    found = _RESTARTS.match(row["RESTARTS"])
-    if found is None:
+def _has_stopped_restarting(row: Row) -> bool:
+    """Return True if a restart is long overdue, judging by the last restart or the restart rate."""
+    match = _RESTARTS.match(row["RESTARTS"])
+    if match is None:
         return False
-    since = ago(found["last"] or row["AGE"]) or _NOW
-    return since / (1 if found["last"] else number(found["count"]) + 1) > 2 * _BACK_OFF
+    since = ago(match["last"] or row["AGE"]) or _NOW
+    return since / (1 if match["last"] else number(match["count"]) + 1) > 2 * _MAX_BACKOFF
 
 
 def _phase(reason: str, restarts: str) -> str:
-    """A container that was restarted will be again, so its pod has not ended."""
+    """Infer the pod phase. A container that has restarted will restart again, so its pod is Running."""
     if reason in _PHASES:
         return reason
     if reason in _FAILED and not number(restarts):
@@ -198,30 +205,30 @@ def _phase(reason: str, restarts: str) -> str:
     return "Running"
 
 
-def _container(reason: str, restarts: str, at: datetime) -> Object:
-    found = _RESTARTS.match(restarts)
-    count, last = (number(found["count"]), ago(found["last"] or "")) if found is not None else (0, None)
+def _build_container_status(reason: str, restarts: str, at: datetime) -> Object:
+    match = _RESTARTS.match(restarts)
+    count, last = (number(match["count"]), ago(match["last"] or "")) if match is not None else (0, None)
     status: Object = {
         "name": UNNAMED,
         "ready": False,
         "restartCount": count,
-        "state": _state(reason, at - (last or _NOW)),
+        "state": _build_container_state(reason, at - (last or _NOW)),
     }
     if last is not None:
         status["lastState"] = {"terminated": {"finishedAt": stamp(at - last)}}
     return status
 
 
-def _state(reason: str, since: datetime) -> Object:
+def _build_container_state(reason: str, since: datetime) -> Object:
     code = _CODE.fullmatch(reason)
     if code is not None or reason in _FAILED:
-        known = int(code["code"]) if code is not None else _ENDED.get(reason)
+        known = int(code["code"]) if code is not None else _EXIT_CODES.get(reason)
         ended = {"reason": reason, "finishedAt": stamp(since)}
         return {"terminated": ended | ({"exitCode": known} if known is not None else {})}
     return {"running": {}} if reason in ("Running", "Terminating", "NotReady") else {"waiting": {"reason": reason}}
 
 
-def _node(row: Row, _: datetime) -> Object:
+def _parse_node(row: Row, _: datetime) -> Object:
     state, *more = row["STATUS"].split(",")
     ready = {"Ready": "True", "NotReady": "False"}.get(state, "Unknown")
     roles = (role for role in row["ROLES"].split(",") if role != "<none>")
@@ -233,12 +240,12 @@ def _node(row: Row, _: datetime) -> Object:
 
 
 def _ingress(row: Row, _: datetime) -> Object:
-    """Where its paths lead, the table does not say."""
+    """Parse an Ingress row, which shows no paths or backends."""
     hosts = [host for host in row["HOSTS"].split(",") if host not in ("", "*")]
-    found: Object = {"rules": [{"host": host} for host in hosts]}
-    found |= {"ingressClassName": row["CLASS"]} if row["CLASS"] not in ("", "<none>") else {}
-    served = [{"ip": address} for address in row["ADDRESS"].split(",") if address]
-    return {"spec": found, "status": {"loadBalancer": {"ingress": served} if served else {}}}
+    spec: Object = {"rules": [{"host": host} for host in hosts]}
+    spec |= {"ingressClassName": row["CLASS"]} if row["CLASS"] not in ("", "<none>") else {}
+    addresses = [{"ip": address} for address in row["ADDRESS"].split(",") if address]
+    return {"spec": spec, "status": {"loadBalancer": {"ingress": addresses} if addresses else {}}}
 
 
 def _ingress_class(row: Row, _: datetime) -> Object:
@@ -246,17 +253,19 @@ def _ingress_class(row: Row, _: datetime) -> Object:
 
 
 def _budget(row: Row, _: datetime) -> Object:
-    """Whose pods it is about, the table does not say."""
+    """Parse a PodDisruptionBudget row, which shows no selector."""
     columns = {"minAvailable": "MIN AVAILABLE", "maxUnavailable": "MAX UNAVAILABLE"}
     spec = {
-        key: number(said) if said.isdecimal() else said for key, name in columns.items() if (said := row[name]) != "N/A"
+        key: number(value) if value.isdecimal() else value
+        for key, name in columns.items()
+        if (value := row[name]) != "N/A"
     }
     return {"spec": spec, "status": {"disruptionsAllowed": number(row["ALLOWED DISRUPTIONS"])}}
 
 
 _READERS: Mapping[Kind, Callable[[Row, datetime], Object]] = {
-    kinds.POD: _pod,
-    kinds.NODE: _node,
+    kinds.POD: _parse_pod,
+    kinds.NODE: _parse_node,
     kinds.POD_DISRUPTION_BUDGET: _budget,
     kinds.INGRESS: _ingress,
     kinds.INGRESS_CLASS: _ingress_class,

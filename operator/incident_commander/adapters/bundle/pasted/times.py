@@ -13,18 +13,18 @@ _PART = re.compile(r"(\d+)([ydhms])")
 
 
 def ago(text: str) -> timedelta | None:
-    """``3d20h`` (HumanDuration in k8s.io/apimachinery); None for ``<unknown>`` and the like."""
+    """Parse an age such as ``3d20h`` (apimachinery's HumanDuration). Return None for ``<unknown>`` and similar."""
     if not text or _AGO.fullmatch(text) is None:
         return None
     return timedelta(seconds=sum(int(n[:6]) * _UNITS[unit] for n, unit in _PART.findall(text)))
 
 
 def written(text: str) -> str | None:
-    """``Tue, 22 Dec 2026 13:10:29 +0000`` as the API writes it; None where it is no time, or the zero time."""
+    """Convert ``Tue, 22 Dec 2026 13:10:29 +0000`` to RFC 3339. Return None for invalid or zero times."""
     at = time_in(text.encode("ascii", "replace"))
     return stamp(at) if at is not None and at.year > 1 else None
 
 
 def stamp(at: datetime) -> str:
-    """As the API writes it."""
+    """Format a UTC time as RFC 3339."""
     return at.strftime("%Y-%m-%dT%H:%M:%SZ")

@@ -1,6 +1,6 @@
-"""Custom resources from what ``kubectl describe`` prints of them: every field, with its name in words.
+"""Parsing of generic ``kubectl describe`` output for custom resources.
 
-Keys come in the order of the alphabet, so that one that does not follow the last begins the next part of a list:
+Keys are sorted, so an out-of-order key starts the next list item:
 https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/describe/describe.go
 (``printUnstructuredContent``, ``smartLabelFor``)
 """
@@ -21,47 +21,49 @@ _ACRONYMS = frozenset(("API", "URL", "UID", "OSB", "GUID"))
 _NO_LIST = re.compile(
     r"(?:\w*(?:ss|Labels|Options|Settings|Parameters|Values|Routes)|status|labels|annotations|limits|requests|tls|dns|https|resources)"
 )
-"""Names of fields that end like those of lists, and hold an object."""
+"""Fields that look plural but hold an object."""
 _METADATA = ("Name", "Namespace", "Labels", "Annotations", "API Version", "Kind", "Metadata", "Events")
 
 
 def custom_object(root: Node, metadata: Object, named: tuple[str, str]) -> Object | None:
-    """The object; None for what is described in another way. ``metadata``: what stands above it.
+    """Parse a custom resource, or return None for other formats.
 
-    ``named``: its ``apiVersion`` and ``kind``.
+    ``metadata`` comes from the description's header. ``named`` is the ``apiVersion`` and ``kind``.
     """
     if not all(named) or (kinds.kind_of(*named) or kinds.custom_kind(*named)) is None:
         return None
-    more = _mapping(root.under("Metadata"))
-    found: Object = {"apiVersion": named[0], "kind": named[1], "metadata": {**more, **metadata}}
-    if created := written(str(more.get("creationTimestamp", ""))):
-        found["metadata"]["creationTimestamp"] = created
-    return found | {_field(node.key): _value(node) for node in root.below if node.key and node.key not in _METADATA}
+    extra = _parse_mapping(root.under("Metadata"))
+    obj: Object = {"apiVersion": named[0], "kind": named[1], "metadata": {**extra, **metadata}}
+    if created := written(str(extra.get("creationTimestamp", ""))):
+        obj["metadata"]["creationTimestamp"] = created
+    return obj | {
+        _to_field_name(node.key): _parse_value(node) for node in root.below if node.key and node.key not in _METADATA
+    }
 
 
-def _field(label: str) -> str:
-    """``Backend Refs`` is ``backendRefs``."""
+def _to_field_name(label: str) -> str:
+    """Convert a label such as ``Backend Refs`` to ``backendRefs``."""
     words = _WORD.findall(label)
     lowered = [word.capitalize() if word in _ACRONYMS else word for word in words]
     return "".join([lowered[0][:1].lower() + lowered[0][1:], *lowered[1:]]) if lowered else label
 
 
-def _value(node: Node) -> Any:
+def _parse_value(node: Node) -> Any:
     if not node.below:
-        return _scalar(node.value)
+        return _parse_scalar(node.value)
     if all(not below.key for below in node.below):
         return [below.line.strip() for below in node.below]
-    name = _field(node.key)
-    parts = list(_parts(node.below))
+    name = _to_field_name(node.key)
+    parts = list(_split_list_items(node.below))
     if len(parts) > 1 or (name.endswith("s") and not _NO_LIST.fullmatch(name)):
-        return [_mapping(part) for part in parts]
-    return _mapping(node.below)
+        return [_parse_mapping(part) for part in parts]
+    return _parse_mapping(node.below)
 
 
-def _parts(nodes: Sequence[Node]) -> Iterator[list[Node]]:
+def _split_list_items(nodes: Sequence[Node]) -> Iterator[list[Node]]:
     part: list[Node] = []
     for node in nodes:
-        if part and _field(node.key) <= _field(part[-1].key):
+        if part and _to_field_name(node.key) <= _to_field_name(part[-1].key):
             yield part
             part = []
         part.append(node)
@@ -69,11 +71,11 @@ def _parts(nodes: Sequence[Node]) -> Iterator[list[Node]]:
         yield part
 
 
-def _mapping(nodes: Sequence[Node]) -> dict[str, Any]:
-    return {_field(node.key): _value(node) for node in nodes if node.key}
+def _parse_mapping(nodes: Sequence[Node]) -> dict[str, Any]:
+    return {_to_field_name(node.key): _parse_value(node) for node in nodes if node.key}
 
 
-def _scalar(text: str) -> Any:
+def _parse_scalar(text: str) -> Any:
     if text in ("true", "false"):
         return text == "true"
     return int(text) if text.isdecimal() and len(text) < 16 else text

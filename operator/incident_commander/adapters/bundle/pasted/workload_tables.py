@@ -1,6 +1,6 @@
-"""Rows of ``kubectl get`` about what makes pods: how many there should be, and how many there are.
+"""Parsing of ``kubectl get`` rows for workloads and autoscalers.
 
-What the cells say is in
+The columns are defined in
 https://github.com/kubernetes/kubernetes/blob/master/pkg/printers/internalversion/printers.go
 """
 
@@ -21,34 +21,34 @@ _METRIC = re.compile(r"(?:(?P<name>[\w./-]+): ?)?(?P<current>[^/,]+)/(?P<target>
 
 
 def deployment(row: Row, _: datetime) -> Object:
-    """``2/3`` are ready. Before 1.12 the numbers had columns of their own."""
+    """Parse a Deployment row with a ``2/3`` READY column (kubectl 1.12 and later)."""
     ready, desired = (number(part) for part in (row["READY"].partition("/")[::2]))
     counts = {"replicas": desired, "readyReplicas": ready, "availableReplicas": number(row["AVAILABLE"])}
-    return _templated(
+    return _add_selector(
         row, {"spec": {"replicas": desired}, "status": {**counts, "updatedReplicas": number(row["UP-TO-DATE"])}}
     )
 
 
 def stateful_set(row: Row, _: datetime) -> Object:
-    """The same, without a word of those that are up to date."""
+    """Parse a StatefulSet row, which shows no updated replica count."""
     ready, desired = (number(part) for part in (row["READY"].partition("/")[::2]))
     counts = {"replicas": desired, "readyReplicas": ready, "availableReplicas": ready}
     return {"spec": {"replicas": desired}, "status": counts}
 
 
 def replica_set(row: Row, _: datetime) -> Object:
-    """Those of old revisions want none."""
+    """Parse a ReplicaSet row."""
     status = {"replicas": number(row["CURRENT"])}
     status |= dict.fromkeys(("readyReplicas", "availableReplicas"), number(row["READY"]))
-    return _templated(row, {"spec": {"replicas": number(row["DESIRED"])}, "status": status})
+    return _add_selector(row, {"spec": {"replicas": number(row["DESIRED"])}, "status": status})
 
 
 def daemon_set(row: Row, _: datetime) -> Object:
-    """Its numbers are of nodes."""
+    """Parse a DaemonSet row."""
     status = {key: number(row[name]) for key, name in _DAEMONS.items()}
-    chosen = dict(one.split("=", 1) for one in row["NODE SELECTOR"].split(",") if "=" in one)
-    template = {"template": {"spec": {"nodeSelector": chosen}}} if chosen else {}
-    return _templated(row, {"spec": template, "status": status})
+    selector = dict(pair.split("=", 1) for pair in row["NODE SELECTOR"].split(",") if "=" in pair)
+    template = {"template": {"spec": {"nodeSelector": selector}}} if selector else {}
+    return _add_selector(row, {"spec": template, "status": status})
 
 
 _DAEMONS = {
@@ -60,33 +60,33 @@ _DAEMONS = {
 }
 
 
-def _templated(row: Row, found: Object) -> Object:
-    """With the selector of a wide table, which the pods' labels fulfil."""
-    labels = dict(one.split("=", 1) for one in row["SELECTOR"].split(",") if "=" in one)
+def _add_selector(row: Row, workload: Object) -> Object:
+    """Add the selector from ``-o wide`` output, and use it as the pod template's labels."""
+    labels = dict(pair.split("=", 1) for pair in row["SELECTOR"].split(",") if "=" in pair)
     if labels:
-        template = found["spec"].setdefault("template", {})
-        found["spec"]["selector"] = {"matchLabels": labels}
+        template = workload["spec"].setdefault("template", {})
+        workload["spec"]["selector"] = {"matchLabels": labels}
         template["metadata"] = {"labels": labels}
-    return found
+    return workload
 
 
 def job(row: Row, at: datetime) -> Object:
-    """``0/1`` completions. Since 1.31 a column says how it stands; without, one that has failed looks like any."""
-    done, wanted = (number(part) for part in (row["COMPLETIONS"].partition("/")[::2]))
+    """Parse a Job row. Failure is visible only in the STATUS column, available since 1.31."""
+    done, desired = (number(part) for part in (row["COMPLETIONS"].partition("/")[::2]))
     state, age = row["STATUS"], ago(row["AGE"])
-    over = state in ("Complete", "Failed") or 0 < wanted <= done
-    status: Object = {"succeeded": done, "active": 0 if over or state == "Suspended" else 1}
+    finished = state in ("Complete", "Failed") or 0 < desired <= done
+    status: Object = {"succeeded": done, "active": 0 if finished or state == "Suspended" else 1}
     if age is not None:
         status["startTime"] = stamp(at - age)
-        if over and (took := ago(row["DURATION"])) is not None and state != "Failed":
-            status["completionTime"] = stamp(at - age + took)
-    if over:
+        if finished and (duration := ago(row["DURATION"])) is not None and state != "Failed":
+            status["completionTime"] = stamp(at - age + duration)
+    if finished:
         status["conditions"] = [{"type": "Failed" if state == "Failed" else "Complete", "status": "True"}]
-    return {"spec": {"completions": wanted or 1}, "status": status}
+    return {"spec": {"completions": desired or 1}, "status": status}
 
 
 def cron_job(row: Row, at: datetime) -> Object:
-    """When it is due, and when it last was."""
+    """Parse a CronJob row."""
     last = ago(row["LAST SCHEDULE"])
     zone = {"timeZone": row["TIMEZONE"]} if row["TIMEZONE"] not in ("", "<none>") else {}
     spec = {"schedule": row["SCHEDULE"], "suspend": row["SUSPEND"].lower() == "true", **zone}
@@ -94,7 +94,7 @@ def cron_job(row: Row, at: datetime) -> Object:
 
 
 def autoscaler(row: Row, _: datetime) -> Object:
-    """``cpu: <unknown>/80%``: it has no figures. Why, only its conditions and events tell."""
+    """Parse a HorizontalPodAutoscaler row. ``cpu: <unknown>/80%`` means that metrics are missing."""
     kind, _slash, name = row["REFERENCE"].partition("/")
     known = kinds.kind_named(kind)
     scaled = {"apiVersion": known.api_version if known else "", "kind": kind, "name": name}
@@ -103,15 +103,15 @@ def autoscaler(row: Row, _: datetime) -> Object:
         spec["minReplicas"] = number(row["MINPODS"])
     status: Object = {"currentReplicas": number(row["REPLICAS"])}
     metrics = list(_METRIC.finditer(row["TARGETS"]))
-    if any(one["current"].strip() == "<unknown>" for one in metrics):
+    if any(metric["current"].strip() == "<unknown>" for metric in metrics):
         message = f"TARGETS are {row['TARGETS']}"
         status["conditions"] = [{"type": "ScalingActive", "status": "False", "message": message}]
-    elif 0 < spec["maxReplicas"] <= status["currentReplicas"] and any(map(_asks_more, metrics)):
+    elif 0 < spec["maxReplicas"] <= status["currentReplicas"] and any(map(_exceeds_target, metrics)):
         status["conditions"] = [{"type": "ScalingLimited", "status": "True", "reason": "TooManyReplicas"}]
     return {"spec": spec, "status": status}
 
 
-def _asks_more(metric: re.Match[str]) -> bool:
-    """By more than the tenth that the controller tolerates; only shares are compared."""
-    now, aim = (metric[part].strip() for part in ("current", "target"))
-    return now.endswith("%") and aim.endswith("%") and number(now[:-1]) > 1.1 * number(aim[:-1])
+def _exceeds_target(metric: re.Match[str]) -> bool:
+    """Return True if a percentage metric exceeds its target by more than the HPA's 10 % tolerance."""
+    current, target = (metric[part].strip() for part in ("current", "target"))
+    return current.endswith("%") and target.endswith("%") and number(current[:-1]) > 1.1 * number(target[:-1])
