@@ -40,7 +40,7 @@ def _validate_response(answer: Likenesses, _: str, __: Incident, around: Around)
         if score is not None
     ]
     dropped = [
-        f"the guardrail held it back: {said(pattern.name or pattern.uid)}" for pattern, score in pairs if score is None
+        f"blocked by the guardrail: {said(pattern.name or pattern.uid)}" for pattern, score in pairs if score is None
     ]
     return Taken({"likenesses": likenesses[:MOST_COMPARED]}, len(likenesses), dropped)
 

@@ -133,9 +133,9 @@ class Sieve:
         if not numbers:
             return "cites nothing"
         if not all(1 <= number <= len(self._facts) for number in numbers):
-            return "cites what does not exist"
+            return "cites an unknown fact"
         if not self._remaining:
-            return "one too many"
+            return "exceeds the sentence limit"
         cited = (f"{fact.kind} {fact.ref} {fact.path} {fact.value}" for fact in self._evidence(numbers))
         return wording.flaw(text, "\n".join((self._about, *cited)))
 

@@ -77,7 +77,7 @@ def _validate_response(answer: Supposition, model: str, incident: Incident, _: A
 def _find_rejection_reason(cause: str, accepted: Mapping[Cause, Suggestion]) -> str:
     """Return why a suggested cause is rejected, or an empty string."""
     if cause not in [*Cause]:
-        return f"names {said(cause)[:100]}, which is no cause of the list"
+        return f"names {said(cause)[:100]}, which is not a known cause"
     if cause == Cause.UNKNOWN:
         return "names no cause"
     return "names a cause twice" if cause in accepted else ""

@@ -99,7 +99,7 @@ class Models:
                 except ValidationError:
                     incomplete += bool(attempt.reply.incomplete)
                     problem = attempt.reply.incomplete or "the response does not match the requested schema"
-                    attempt = replace(attempt, result=Result.MISSHAPEN, trouble=problem)
+                    attempt = replace(attempt, result=Result.MISSHAPEN, problem=problem)
             self._record_attempt(task.name, name, attempt)
             if answer is not None and attempt.reply is not None:
                 return Answered(answer, attempt.reply, name, failures)
@@ -137,19 +137,19 @@ class Models:
         try:
             reservation = await self._ledger.set_aside(estimate, critical=critical, namespace=namespace)
         except NotAnswered as error:
-            return _Attempt(Amount(), Result.NOT_PAID, trouble=str(error))
+            return _Attempt(Amount(), Result.NOT_PAID, problem=str(error))
         if reason := await screening.objection():
             await self._ledger.settle(reservation, Amount())
-            return _Attempt(Amount(), Result.BLOCKED, trouble=f"the evidence is not sent: {reason}", held_back=True)
+            return _Attempt(Amount(), Result.BLOCKED, problem=f"the evidence is not sent: {reason}", held_back=True)
         try:
             reply = await model.ask(screening.question)
         except NotAnswered as error:
-            attempt = _Attempt(estimate if error.charged else Amount(), Result.FAILED, trouble=str(error))
+            attempt = _Attempt(estimate if error.charged else Amount(), Result.FAILED, problem=str(error))
         else:
             attempt = _Attempt(Amount(reply.cost, reply.input_tokens + reply.output_tokens), Result.ANSWERED, reply)
         await self._ledger.settle(reservation, attempt.used)
         if attempt.reply is not None and (reason := await self._screen_response(attempt.reply.text)):
-            return _Attempt(attempt.used, Result.BLOCKED, trouble=f"the answer is dropped: {reason}")
+            return _Attempt(attempt.used, Result.BLOCKED, problem=f"the answer is dropped: {reason}")
         return attempt
 
     async def _screen_response(self, text: str) -> str:
@@ -167,7 +167,7 @@ class Models:
             prompt=prompt,
             model=_NO_MODEL if attempt.held_back else name,
             result=attempt.result.value,
-            why=said(attempt.trouble),
+            why=said(attempt.problem),
             cost=written(attempt.used.dollars),
             at=self._ledger.now(),
         )
@@ -198,6 +198,6 @@ class _Attempt:
     used: Amount
     result: Result
     reply: Reply | None = None
-    trouble: str = ""
+    problem: str = ""
     held_back: bool = False
     """Whether the guardrail blocked the request before it was sent."""

@@ -22,7 +22,7 @@ from incident_commander.llm.english import (
     SUBORDINATE,
 )
 
-ORDERS, NO_STATEMENT = "tells somebody what to do", "is no English statement"
+ORDERS, NO_STATEMENT = "gives an instruction", "is not an English statement"
 
 _MAY = "(?:can|could|may|might|will|would)"
 _WAY = "(?:fix|cure|remedy|solution|way|answer|step|option|measure|help)"

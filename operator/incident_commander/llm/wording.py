@@ -71,7 +71,7 @@ def flaw(sentence: str, facts: str) -> str:
     if why := order(text, known):
         return why
     made_up = next((name for name in _extract_names(text) if not _is_supported(known, name.casefold())), "")
-    return f"names {made_up}, which none of its facts has" if made_up else ""
+    return f"names {made_up}, which is not in the cited facts" if made_up else ""
 
 
 def order(sentence: str, facts: str = "") -> str:

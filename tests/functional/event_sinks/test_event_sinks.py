@@ -132,7 +132,7 @@ async def test_a_race_for_an_object_is_tried_again_but_not_for_ever(
         if taken:
             assert await sink.append(event) == event.digest
         else:
-            with pytest.raises(NotDelivered, match="somebody else"):
+            with pytest.raises(NotDelivered, match="another client"):
                 await sink.append(event)
     assert list(busy.objects) == (["/b-1/incidents/u-web/00000001.json"] if taken else [])
 

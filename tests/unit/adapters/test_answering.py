@@ -41,8 +41,8 @@ def said(lines: list[MutableMapping[str, Any]]) -> list[tuple[str, str]]:
     return [(line["log_level"], line["event"].partition(";")[0]) for line in lines]
 
 
-DOES_NOT = ("warning", "The API server does not answer")
-AGAIN = ("info", "The API server answers again")
+DOES_NOT = ("warning", "The API server is unreachable")
+AGAIN = ("info", "The API server is reachable again")
 
 
 def test_a_request_that_waited_in_vain_is_a_warning_with_its_reason(answering: Answering, lines: Any) -> None:

@@ -69,7 +69,7 @@ async def test_file_without_keys_does_not_fall_back_to_the_pod_role(
 async def test_transient_sts_errors_are_retried(sts: FailingSts, code: str, status: int, final: bool) -> None:
     sts.code, sts.status = code, status
     async with (sns := Sns()).serving():
-        with pytest.raises(NotDelivered, match=f"sts answered {status}: {code}") as error:
+        with pytest.raises(NotDelivered, match=f"sts returned {status}: {code}") as error:
             await DRIVERS["sns"].make({"url": sns.url, "topic": sns.topic}).send(NOTICE, KEY)
     assert error.value.final is final
 

@@ -76,7 +76,7 @@ async def test_a_running_process_stays_with_its_cluster(tmp_path: Path) -> None:
     config(tmp_path / "config", "a", "b", current="b")
     assert (await transport.credentials()).server == "https://a.config"
     (tmp_path / "config").write_text("contexts: [")
-    with pytest.raises(Unavailable, match=r"logging in again: .* is not YAML"):
+    with pytest.raises(Unavailable, match=r"cannot reload credentials: .* is not YAML"):
         await transport.credentials()
     await transport.close()
 
@@ -118,7 +118,7 @@ async def test_to_act_as_somebody_else_is_refused_and_never_passed_over(tmp_path
 
 async def test_a_proxy_of_another_kind_is_refused_with_those_that_are_supported(tmp_path: Path) -> None:
     path = config(tmp_path / "a", "c", current="c", cluster={"proxy-url": "socks5://proxy:1080"})
-    with pytest.raises(ConfigurationError, match=r"socks5://proxy:1080, and only those of http:// and https://"):
+    with pytest.raises(ConfigurationError, match=r"socks5://proxy:1080; only http:// and https://"):
         await server(path)
 
 
@@ -133,14 +133,17 @@ async def test_a_file_that_is_missing_is_named(tmp_path: Path, capfd: pytest.Cap
     [
         ("", "names no current-context; it has: none"),
         ("a: 1\nb: [\n", r"config, line \d is not YAML: [^\n]*$"),
-        ("just a text", "it holds a text instead of clusters"),
+        ("just a text", "it holds a string instead of clusters"),
         ("[a, b]", "it holds a list instead of clusters"),
         ("5", "it holds 5 instead of clusters"),
-        ("clusters: c", "clusters is a text instead of a list"),
+        ("clusters: c", "clusters is a string instead of a list"),
         ("clusters: [c]", r"clusters\[0\] has no name"),
-        ("contexts: [{name: a, context: x}]", r"context of contexts\[0\] is a text instead of its settings"),
+        ("contexts: [{name: a, context: x}]", r"context of contexts\[0\] is a string instead of its settings"),
         ("users: [{name: a}, {name: a}]", "users names 'a' twice"),
-        ("current-context: a\ncontexts: [{name: a, context: {cluster: b}}]", "is of cluster 'b', which has no server"),
+        (
+            "current-context: a\ncontexts: [{name: a, context: {cluster: b}}]",
+            "refers to cluster 'b', which has no server",
+        ),
         ("current-context: b\ncontexts: [{name: a}]", "has no context 'b'; it has: a"),
     ],
 )

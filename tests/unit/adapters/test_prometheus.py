@@ -127,7 +127,7 @@ class TestTrouble:
         self, server: Scripted, metrics: PrometheusMetrics, data: dict[str, object]
     ) -> None:
         server.answers = [(200, {"status": "success", "data": data})]
-        with pytest.raises(MetricsUnavailable, match="unknown form"):
+        with pytest.raises(MetricsUnavailable, match="malformed response"):
             await metrics.query(UP, NOW)
 
     async def test_a_passing_trouble_is_tried_once_more(self, server: Scripted, metrics: PrometheusMetrics) -> None:
@@ -144,7 +144,7 @@ class TestTrouble:
     async def test_silence_ends_after_the_time_out(self, server: Scripted) -> None:
         server.hang = True
         metrics = PrometheusMetrics(server.url, timeout_seconds=0.05)
-        with pytest.raises(MetricsUnavailable, match="no answer to up"):
+        with pytest.raises(MetricsUnavailable, match="up timed out"):
             await metrics.query(UP, NOW)
         await metrics.close()
 
@@ -171,7 +171,7 @@ class TestGaps:
         self, server: Scripted, metrics: PrometheusMetrics, more: dict[str, object], said: str
     ) -> None:
         server.answers = [(200, {"status": "success", "data": {"resultType": "vector", "result": []}, **more})]
-        with pytest.raises(MetricsUnavailable, match=f"up: the answer is not whole: .*{said}"):
+        with pytest.raises(MetricsUnavailable, match=f"up: partial response: .*{said}"):
             await metrics.query(UP, NOW)
         asked = server.forms[0]
         assert (asked["partial_response"], asked["deny_partial_response"]) == ("false", "1")
@@ -194,14 +194,14 @@ class TestRedirects:
 
     async def test_to_a_login_page_say_what_to_configure(self, server: Scripted, metrics: PrometheusMetrics) -> None:
         server.moved = {"/api/v1/query": (302, "/oauth/start?rd=secret")}
-        with pytest.raises(MetricsUnavailable, match=r"/oauth/start, which is no .*PROMETHEUS_URL must be") as caught:
+        with pytest.raises(MetricsUnavailable, match=r"/oauth/start, which is not .*PROMETHEUS_URL must be") as caught:
             await metrics.query(UP, NOW)
         assert not isinstance(caught.value, QueryRefused)
         assert "secret" not in str(caught.value)
 
     async def test_in_circles_end(self, server: Scripted, metrics: PrometheusMetrics) -> None:
         server.moved = {"/api/v1/query": (307, "/api/v1/query")}
-        with pytest.raises(MetricsUnavailable, match="in circles"):
+        with pytest.raises(MetricsUnavailable, match="too many times"):
             await metrics.query(UP, NOW)
         assert len(server.forms) < 10
 
@@ -237,7 +237,7 @@ class TestSharedByClusters:
         ]
 
     async def test_what_cannot_be_read_is_not_asked(self, server: Scripted, east: PrometheusMetrics) -> None:
-        with pytest.raises(QueryRefused, match=r"expression:x: cannot be asked of this cluster's series alone: .*a b"):
+        with pytest.raises(QueryRefused, match=r"expression:x: cannot be restricted to this cluster's series: .*a b"):
             await east.query(Query("expression:x", "a b"), NOW)
         assert server.forms == []
 
@@ -246,7 +246,7 @@ class TestSharedByClusters:
     ) -> None:
         nothing, labels = success("vector", []), (200, {"status": "success", "data": ["north", "west"]})
         server.answers = [nothing, labels, nothing, (200, {"status": "success", "data": ["east", "west"]}), nothing]
-        with pytest.raises(MetricsUnavailable, match=r"cluster='east', but north, west\..*_SHARED=false"):
+        with pytest.raises(MetricsUnavailable, match=r"cluster='east'; found north, west\..*_SHARED=false"):
             await east.query(UP, NOW)
         assert await east.query(UP, NOW) == []
         assert await east.query(UP, NOW) == []
@@ -273,7 +273,9 @@ class TestLogin:
             file.write_text(f"X-Api-Key: {key}\n\nX-More:a, b: c\n")
             await metrics.query(UP, NOW)
         file.write_text("s3cret")
-        with pytest.raises(MetricsUnavailable, match=r"PROMETHEUS_HEADERS_FILE: line 1 of .* is no header") as caught:
+        with pytest.raises(
+            MetricsUnavailable, match=r"PROMETHEUS_HEADERS_FILE: line 1 of .* is not a header"
+        ) as caught:
             await metrics.query(UP, NOW)
         await metrics.close()
         names = ("X-Scope-OrgID", "X-Api-Key", "X-More")

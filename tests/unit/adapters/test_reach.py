@@ -47,7 +47,7 @@ def from_afar(monkeypatch: pytest.MonkeyPatch) -> None:
     async def unknown(*_: object) -> None:
         raise OSError("Name or service not known")
 
-    monkeypatch.setattr(Reach, "_directly", unknown)
+    monkeypatch.setattr(Reach, "_get_directly", unknown)
 
 
 @pytest.fixture

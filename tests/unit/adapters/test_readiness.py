@@ -41,8 +41,8 @@ async def test_it_follows_the_api_server_there_and_back() -> None:
     ready = Readiness(cast(Cluster, server), clock)
     for state, trouble in [
         ("fine", ""),
-        ("silent", "the API server does not answer within 0.05 s"),
-        ("away", "the API server does not answer: connection refused"),
+        ("silent", "the API server did not respond within 0.05 s"),
+        ("away", "the API server is unavailable: connection refused"),
         ("without Incidents", MISSING),
         ("fine", ""),
     ]:

@@ -129,4 +129,4 @@ def test_a_bundle_takes_the_journal_along(tmp_path, monkeypatch):
     (tmp_path / "b" / "changes.json").write_text('[{"kind": "Pod"}, 7]')
     broken = Bundle(tmp_path / "b")
     assert broken.versions() == ()
-    assert "changes.json: 2 of its entries are no versions of objects" in broken.findings()
+    assert "changes.json: 2 of its entries are not valid object versions" in broken.findings()

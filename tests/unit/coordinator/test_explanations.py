@@ -133,7 +133,7 @@ async def test_each_question_is_on_record_with_what_it_cost_whatever_came_of_it(
     assert "by small (explain/3)" in text
     assert "explain/3  small (scripted)" in text
     assert "Misshapen, 2 times" in text
-    assert "explain/3 small: the answer is not of the shape that was asked for" in text
+    assert "explain/3 small: the response does not match the requested schema" in text
 
 
 async def test_nobody_waits_inside_while_a_model_thinks() -> None:

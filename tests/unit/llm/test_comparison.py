@@ -41,7 +41,7 @@ def test_each_text_gets_its_likeness_in_percent() -> None:
 def test_a_text_that_the_guardrail_held_back_has_none_and_is_named() -> None:
     found = taken(COMPARISON, '{"likenesses": [null, 0.2]}', ended(), remembered("now", "one", "two"))
     assert [(one.uid, one.percent) for one in found.fields["likenesses"]] == [("two", 20)]
-    assert (found.used, found.dropped) == (1, ["the guardrail held it back: one"])
+    assert (found.used, found.dropped) == (1, ["blocked by the guardrail: one"])
 
 
 @pytest.mark.parametrize("answer", ['{"likenesses": [0.3]}', '{"likenesses": [1, 1, 1]}'])

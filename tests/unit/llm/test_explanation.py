@@ -15,7 +15,7 @@ def test_only_those_that_cite_evidence_count() -> None:
     )
     (claim,) = found.fields["claims"]
     assert (claim.text, claim.evidence) == ("The upstream closes connections.", [LOG])
-    assert (found.used, found.fields["dropped"], found.dropped) == (1, 1, ["cites what does not exist: Mars!"])
+    assert (found.used, found.fields["dropped"], found.dropped) == (1, 1, ["cites an unknown fact: Mars!"])
 
 
 def test_nobody_is_asked_where_the_rules_know_a_cause() -> None:

@@ -27,8 +27,8 @@ def test_no_conviction_reaches_the_bar_of_a_plan() -> None:
     assert [why.partition(":")[0] for why in found.dropped] == [
         "names a cause twice",
         "names no cause",
-        "cites what does not exist",
-        "one too many",
+        "cites an unknown fact",
+        "exceeds the sentence limit",
     ]
     assert MOST_SURE < LEAST
 
@@ -37,7 +37,7 @@ def test_a_cause_that_the_rules_do_not_know_costs_no_other_its_place() -> None:
     answer = {"hypotheses": [supposed("DeleteEverything"), supposed("VolumeFull")]}
     found = taken(HYPOTHESES, json.dumps(answer), ended())
     assert [one.cause for one in found.fields["hypotheses"]] == [Cause.VOLUME_FULL]
-    assert found.dropped == ["names DeleteEverything, which is no cause of the list: It is DeleteEverything."]
+    assert found.dropped == ["names DeleteEverything, which is not a known cause: It is DeleteEverything."]
 
 
 def test_only_what_the_rules_find_lifts_it() -> None:

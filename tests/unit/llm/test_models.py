@@ -25,7 +25,7 @@ async def test_the_next_one_is_asked_when_one_fails_and_all_that_was_spent_is_to
     paid = [(one.prompt, one.model, one.result, one.why, Decimal(one.cost)) for one in answered.vain]
     assert paid == [
         ("say/1", "silent", "Failed", "too late", Decimal(estimate) / 1_000_000),
-        ("say/1", "loose", "Misshapen", "the answer is not of the shape that was asked for", Decimal("0.0011")),
+        ("say/1", "loose", "Misshapen", "the response does not match the requested schema", Decimal("0.0011")),
     ]
     assert spare.asked == []
 
@@ -85,7 +85,7 @@ async def test_one_that_failed_is_asked_last_the_next_time() -> None:
 
 
 async def test_evidence_that_the_guardrail_holds_back_is_sent_to_nobody() -> None:
-    for word, said in (("attack", "attack"), ("nobody there", "the guardrail does not answer: nobody there")):
+    for word, said in (("attack", "attack"), ("nobody there", "the guardrail is unavailable: nobody there")):
         model, telemetry = Scripted(GOOD), Counted()
         models = Models({"one": model}, {}, ledger(), Strict(word), telemetry)
         with pytest.raises(NotAnswered, match=f"the evidence is not sent: {said}"):

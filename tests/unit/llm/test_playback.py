@@ -22,5 +22,5 @@ def test_an_answer_that_would_not_pass_today_is_dropped_with_the_reason() -> Non
     found = played_back(once.model_copy(update={"status": once.status.model_copy(update={"explanation": spoilt})}))
     assert found is not None
     assert (found.claims, found.answers[0].used) == ([], 0)
-    assert found.answers[0].dropped == ["is not of the shape that is asked for today"]
+    assert found.answers[0].dropped == ["does not match the current schema"]
     assert found.hypotheses == once.status.explanation.hypotheses

@@ -54,4 +54,4 @@ async def test_a_guardrail_that_does_not_answer_may_let_it_pass_later() -> None:
             raise NotAnswered("away")
 
     screening = Screening(Away(), COMPARE, "[]")
-    assert (await screening.objection(), screening.final) == ("the guardrail does not answer: away", False)
+    assert (await screening.objection(), screening.final) == ("the guardrail is unavailable: away", False)

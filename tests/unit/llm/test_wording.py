@@ -64,7 +64,7 @@ def test_a_command_is_dropped_even_where_a_fact_has_it(sentence: str) -> None:
     ],
 )
 def test_a_name_or_number_that_no_fact_has_is_dropped(sentence: str, made_up: str) -> None:
-    assert flaw(sentence, FACTS) == f"names {made_up}, which none of its facts has"
+    assert flaw(sentence, FACTS) == f"names {made_up}, which is not in the cited facts"
 
 
 @pytest.mark.parametrize(

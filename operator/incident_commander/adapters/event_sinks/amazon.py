@@ -28,14 +28,14 @@ async def call(
     *,
     answers: frozenset[str] = frozenset(),
     read: aws.Read = dict,
-    **told: Any,
+    **arguments: Any,
 ) -> dict[str, Any] | None:
     """Send a request and return the response, or None if the error code is in ``answers``.
 
     Raises ``NotDelivered``. For ``read``, see ``aws.request``.
     """
     try:
-        return await aws.request(options, service, region, operation, told, seconds=_TIMEOUT_SECONDS, read=read)
+        return await aws.request(options, service, region, operation, arguments, seconds=_TIMEOUT_SECONDS, read=read)
     except aws.ServiceError as error:
         if error.code in answers:
             return None

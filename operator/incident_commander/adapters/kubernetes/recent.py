@@ -23,9 +23,9 @@ _ListTasks = dict[_Key, asyncio.Task[_Objects]]
 
 @dataclass(slots=True)
 class _Snapshot:
-    """Reads cached for one task. ``told`` holds the Incident from the watch event until it is first read."""
+    """Reads cached for one task. ``incident`` holds the Incident from the watch event until it is first read."""
 
-    told: Object | None
+    incident: Object | None
     lists: dict[RecentLists, _ListTasks] = field(default_factory=dict)
 
 
@@ -78,12 +78,12 @@ class RecentLists:
     def told(self, kind: Kind, namespace: str | None, name: str) -> Object | None:
         """Return the snapshot's Incident once, unless it predates this client's last write."""
         snapshot = _snapshot.get()
-        if snapshot is None or snapshot.told is None or kind != INCIDENT:
+        if snapshot is None or snapshot.incident is None or kind != INCIDENT:
             return None
-        meta = snapshot.told["metadata"]
+        meta = snapshot.incident["metadata"]
         if (meta.get("namespace"), meta["name"]) != (namespace, name):
             return None
-        incident, snapshot.told = snapshot.told, None
+        incident, snapshot.incident = snapshot.incident, None
         return incident if _version(incident) >= self._written.get((namespace, name), 0) else None
 
     def writes(self, kind: Kind, namespace: str | None, name: str) -> None:

@@ -73,7 +73,7 @@ class TestAListThatIsCutOffBetweenTwoObjects:
     def test_is_a_gap_and_the_rest_is_read(self, root: Path) -> None:
         found = read_evidence(root)
         assert len(found.of(kinds.POD)) == 1
-        said = "objects/all.yaml: seems cut off after 4 objects, for `kind: List` is missing at its end; save it again"
+        said = "objects/all.yaml: seems cut off after 4 objects (no trailing `kind: List`); save it again"
         assert said in found.gaps
 
     def test_is_not_called_healthy(self, root: Path) -> None:
@@ -88,7 +88,7 @@ def test_a_table_or_a_message_is_no_empty_list(tmp_path: Path, text: str) -> Non
     write(tmp_path, "objects/pods.yaml", text)
     found = read_evidence(tmp_path)
     assert not found.asked(kinds.POD)
-    assert any("objects/pods.yaml: no objects of Kubernetes; `kubectl get` prints" in gap for gap in found.gaps)
+    assert any("objects/pods.yaml: no Kubernetes objects; `kubectl get` prints" in gap for gap in found.gaps)
 
 
 def test_what_stands_in_the_wrong_place_is_named(tmp_path: Path) -> None:
@@ -110,7 +110,7 @@ def test_what_stands_in_the_wrong_place_is_named(tmp_path: Path) -> None:
         "logs/shop/a/b/: no folder of a bundle",
         "metrics/a/: no folder of a bundle",
         "extra/a/: no folder of a bundle",
-        "x/: no folder of a bundle, so what is in it was not read",
+        "x/: not part of the bundle layout, so it was not read",
     ):
         assert said in gaps
 
@@ -118,7 +118,7 @@ def test_what_stands_in_the_wrong_place_is_named(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("a: &x [*x]\n", "alias x is of nothing, or of what it stands in"),
+        ("a: &x [*x]\n", "alias x is undefined or recursive"),
         ("a0: &a0 [1]\n" + "".join(f"a{n}: &a{n} [{f'*a{n - 1}, ' * 9}]\n" for n in range(1, 9)), "values"),
         ("a: " + "[" * 100 + "]" * 100, "nested deeper than"),
         ("!!python/object/apply:os.system ['true']", "not YAML"),
@@ -166,7 +166,7 @@ class TestLogsAlone:
             os.utime(file, (0, 0))
         found = read_evidence(root)
         assert abs((datetime.now(UTC) - found.captured_at).total_seconds()) < 3600
-        assert "nothing in the bundle says when it was captured; ages are counted from now" in found.gaps
+        assert "the capture time is unknown; ages are counted from now" in found.gaps
 
 
 def test_nothing_but_empty_folders_tells_no_time(tmp_path: Path) -> None:

@@ -139,7 +139,7 @@ shop        2m11s       Warning   FailedScheduling   pod/web-6c849598b6-v7x5r   
     def test_that_says_too_little_is_named(self) -> None:
         accounts = "NAME   SECRETS   AGE\nweb    1         3d\n"
         findings = pasted([("paste.txt", f"{self.PODS}\n{accounts}".encode())], NOW).findings()
-        assert any("too little to go by" in finding for finding in findings)
+        assert any("not enough detail" in finding for finding in findings)
 
     def test_of_somebody_who_watches_ends_with_the_newest_state(self) -> None:
         begins = (
@@ -261,7 +261,7 @@ def test_that_there_are_none_is_known() -> None:
 
 @pytest.mark.parametrize("text", ["", "\n\n", "$ ls -l\ntotal 0\n"])
 def test_what_nothing_can_be_made_of_is_refused(text: str) -> None:
-    with pytest.raises(BundleError, match="nothing here is an output of kubectl or a log"):
+    with pytest.raises(BundleError, match="contains no kubectl output or logs"):
         pasted([("paste.txt", text.encode())], NOW)
 
 

@@ -163,7 +163,7 @@ class TestWhatIsThere:
         write(root, f"logs/{NS}/web-\udcff/web.log", "x\n")
         found = read_evidence(root)
         assert not found.logs
-        assert any("its name is no text in UTF-8" in gap for gap in found.gaps)
+        assert any("its name is not valid UTF-8" in gap for gap in found.gaps)
         assert all(gap.isprintable() for gap in found.gaps)
 
     def test_the_custom_resource_that_pods_are_made_from_is_read(self, tmp_path: Path) -> None:
@@ -305,13 +305,13 @@ class TestWhatIsBroken:
         )
         gaps = "\n".join(read_evidence(root).gaps)
         for said in (
-            "metrics/cpu.json: Prometheus answered: timeout: query timed out",
-            "metrics/memory.json: not an answer of Prometheus",
-            "metrics/rps.json: not an answer of Prometheus",
+            "metrics/cpu.json: Prometheus returned an error: timeout: query timed out",
+            "metrics/memory.json: not a Prometheus response",
+            "metrics/rps.json: not a Prometheus response",
             "alerts.json: 2 entries are not alerts",
             "extra/notes.pdf: not read",
             "objects/pods.txt: not read",
-            "not kinds that are read: widgets",
+            "unsupported kinds: widgets",
             f"logs/{NS}/p/app.txt: neither NAME.log",
         ):
             assert said in gaps
@@ -326,10 +326,10 @@ class TestWhatIsBroken:
         with pytest.raises(BundleError, match=r"neither bundle.json nor objects/ is there; it seems to be a part of"):
             Bundle(bundle(tmp_path / "whole", WEB) / "objects")
         write(tmp_path, "others/notes.txt", "x")
-        with pytest.raises(BundleError, match="no bundle"):
+        with pytest.raises(BundleError, match="not a bundle"):
             Bundle(tmp_path / "others")
         bundle(tmp_path / "many" / "one", WEB)
-        with pytest.raises(BundleError, match=r"bundles inside of it, the first is .*one"):
+        with pytest.raises(BundleError, match=r"contains bundles, such as .*one"):
             Bundle(tmp_path / "many")
 
 
@@ -405,7 +405,7 @@ class TestAsAPort:
             cluster.patch(kinds.POD, NS, name, {}, patch_type=PatchType.MERGE),
             cluster.delete(kinds.POD, NS, name),
         ):
-            with pytest.raises(Forbidden, match="nothing can be written"):
+            with pytest.raises(Forbidden, match="read-only"):
                 await write_it
 
     async def test_an_instant_query_does_not_find_what_is_long_over(self, tmp_path: Path) -> None:

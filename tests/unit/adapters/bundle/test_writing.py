@@ -155,7 +155,7 @@ class TestTheFolder:
             place.mkdir()
         else:
             place.symlink_to(tmp_path / "nowhere")
-        with pytest.raises(BundleError, match="is there already"):
+        with pytest.raises(BundleError, match="already exists"):
             write_bundle(place, record(), Redactor())
         assert [path.name for path in tmp_path.iterdir()] == ["b"]
 

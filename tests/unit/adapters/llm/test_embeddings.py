@@ -82,7 +82,7 @@ async def test_trouble_is_said_and_counted_where_the_model_may_have_worked(
         ("AAAA", "no embedding"),
         ([["a"]], "no embedding"),
         ({"float": 1}, "no embedding"),
-        ([0, 0], "without a direction"),
+        ([0, 0], "zero or not finite"),
     ],
 )
 async def test_what_is_no_vector_is_no_answer_and_was_paid_for(

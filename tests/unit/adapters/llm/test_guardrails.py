@@ -93,7 +93,7 @@ async def test_an_answer_of_another_shape_is_no_verdict(tmp_path: Path, more: di
 
     product = Other()
     async with product.serving():
-        with pytest.raises(NotAnswered, match="the guardrail did not answer"):
+        with pytest.raises(NotAnswered, match="the guardrail returned a malformed response"):
             await made(product, tmp_path, **more).objection("the pod was killed", answer=False)
 
 

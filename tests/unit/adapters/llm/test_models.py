@@ -62,7 +62,7 @@ async def test_a_question_is_answered_with_what_it_cost(product: Model, tmp_path
 
 async def test_a_slow_model_may_be_given_its_time(server: OpenAiCompatible, tmp_path: Path) -> None:
     server.trouble = "silent"
-    with pytest.raises(NotAnswered, match="within 1 s"):
+    with pytest.raises(NotAnswered, match="timed out after 1 s"):
         await language_model(server, tmp_path, seconds="1").ask(QUESTION)
     for wrong in ("0", "121", "long", "-1"):
         with pytest.raises(ConfigurationError, match="from 1 to 120"):
@@ -135,7 +135,7 @@ async def test_an_answer_that_is_not_as_the_service_documents_it_is_none_and_cou
 
     product = Other()
     async with product.serving():
-        with pytest.raises(NotAnswered, match="as its API says") as problem:
+        with pytest.raises(NotAnswered, match="malformed response") as problem:
             await language_model(product, tmp_path).ask(QUESTION)
     assert problem.value.charged
 

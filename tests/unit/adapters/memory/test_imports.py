@@ -187,7 +187,7 @@ def test_what_is_not_over_or_was_practice_is_left_out() -> None:
     open_ = {"incident_status": {"category": "live"}}
     found = of([PAGED | {"status": "acknowledged"}, DECLARED | open_, DECLARED | {"mode": "test"}])
     assert not found.patterns
-    assert ["import it when it is" in line or "no incident" in line for line in found.refused] == [True] * 3
+    assert ["import it after" in line or "was skipped" in line for line in found.refused] == [True] * 3
 
 
 @pytest.mark.parametrize(
@@ -216,13 +216,13 @@ def test_pages_that_were_saved_one_after_the_other_are_all_read_whatever_is_cut_
     found = read("all.json", "\n".join([cut, *pages]).encode())
     assert len(found.patterns) == 2
     assert len(found.refused) == 1
-    assert "line 1: it is no JSON" in found.refused[0]
+    assert "line 1: invalid JSON" in found.refused[0]
 
 
 def test_a_file_that_is_broken_all_over_is_given_up() -> None:
     found = read("all.json", b"{\n" * 100_000)
     assert len(found.refused) == 201
-    assert "the rest is not read" in found.refused[-1]
+    assert "the rest of the file was skipped" in found.refused[-1]
 
 
 def test_an_export_of_another_cluster_says_that_it_is_from_there() -> None:

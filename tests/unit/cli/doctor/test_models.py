@@ -95,7 +95,7 @@ async def said(
             Verdict.FAIL,
             "ended on 2026-07-30",
         ),
-        ({"status": "ACTIVE"}, "NOT_AVAILABLE", Verdict.FAIL, "nobody agreed to its terms"),
+        ({"status": "ACTIVE"}, "NOT_AVAILABLE", Verdict.FAIL, "agreement has not been accepted"),
     ],
 )
 async def test_a_model_of_bedrock_is_looked_up_behind_its_profile(

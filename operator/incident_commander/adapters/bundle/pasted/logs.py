@@ -72,7 +72,7 @@ def asker(lines: Sequence[str], above: Command | None, visited: Sequence[Command
     """
     if above is not None:
         return above.visited or above
-    if len({(one.namespace, one.name) for one in visited}) != 1 or _find_pod_name(lines):
+    if len({(visit.namespace, visit.name) for visit in visited}) != 1 or _find_pod_name(lines):
         return None
     name = re.escape(_NUMBERED.sub("", deployment_of(visited[0].name) or visited[0].name))
     text = "\n".join(lines)

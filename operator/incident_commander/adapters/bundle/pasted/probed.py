@@ -12,7 +12,9 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Object
 from incident_commander.ports.recording import UNNAMED
 
-_FAILED = re.compile(r"(?P<probe>Readiness|Liveness|Startup) probe (?:failed|errored)\b[^:]*: (?P<said>.*)", re.DOTALL)
+_FAILED = re.compile(
+    r"(?P<probe>Readiness|Liveness|Startup) probe (?:failed|errored)\b[^:]*: (?P<detail>.*)", re.DOTALL
+)
 _PROBE_URL = re.compile(r'"(?P<scheme>https?)://[^/":]+(?::(?P<port>\d+))?(?P<path>/[^"]*)?"')
 _DIALLED = re.compile(r"dial tcp [^ ]+:(?P<port>\d+)")
 
@@ -28,7 +30,7 @@ def failing_probe(events: Sequence[Object]) -> Object | None:
         "ready": False,
         "state": {"running": {}},
         "restartCount": int(match["probe"] != "Readiness"),  # liveness and startup failures cause restarts
-        f"{match['probe'].lower()}Probe": _infer_handler(match["said"]),
+        f"{match['probe'].lower()}Probe": _infer_handler(match["detail"]),
     }
 
 

@@ -48,7 +48,7 @@ _POD_FAILURE_REASONS = frozenset(
 )
 """Pod-level failure reasons."""
 _LOST = "ContainerStatusUnknown"
-"""Of a container that "could not be located when the pod was terminated" (``TerminatePod`` in pkg/kubelet/status)."""
+"""A container that "could not be located when the pod was terminated" (``TerminatePod`` in pkg/kubelet/status)."""
 
 
 def objects_of(

@@ -47,7 +47,7 @@ class UndoResult(enum.StrEnum):
 
 
 class Effect(enum.StrEnum):
-    """What a guard's refusal meant: the plan was refused, or waits until the guard may allow it."""
+    """The effect of a guard's refusal: the plan is rejected or deferred."""
 
     REFUSED = "Refused"
     WAITING = "Waiting"
