@@ -94,4 +94,4 @@ def test_what_was_captured_tells_offline_what_the_server_told(
 
     again = run(control_plane.kubeconfig, "bundle", "-n", fresh_namespace, "-o", str(place))
     assert again.returncode == 1
-    assert "already exists" in again.stderr
+    assert "is there already" in again.stderr

@@ -88,7 +88,7 @@ def test_without_a_folder_it_is_named_by_incident_and_time(tmp_path: Path, monke
 def test_an_existing_folder_is_refused_before_anybody_is_asked(tmp_path: Path) -> None:
     done = run("bundle", "-o", str(tmp_path))
     assert done.exit_code == 1
-    assert "already exists" in done.stderr
+    assert "is there already" in done.stderr
     assert "choose another folder" in done.stderr
 
 

@@ -34,8 +34,8 @@ async def test_an_event_and_a_metric_say_it_once_an_hour() -> None:
     said = [event["message"] for event in await cluster.list(EVENT, OPERATOR_NAMESPACE)]
     rest = "Model requests over the limit are skipped until the next hour. Incident handling is not affected"
     assert sorted(said) == [
-        f"0 of 9 tokens of this hour are spent, and a question may cost 10 tokens. {rest}",
-        f"in namespace shop 0 of 5 tokens of this hour are spent, and a question may cost 6 tokens. {rest}",
+        f"0 of 9 tokens of this hour are spent, and the request may cost 10 tokens. {rest}",
+        f"in namespace shop 0 of 5 tokens of this hour are spent, and the request may cost 6 tokens. {rest}",
     ]
     name = "incident_commander_language_model_caps_reached_total"
     for scope in ("Cluster", "Namespace"):

@@ -107,9 +107,9 @@ def test_what_stands_in_the_wrong_place_is_named(tmp_path: Path) -> None:
     for said in (
         "logs/web.log: not read, it belongs 2 folders deeper (logs/NAMESPACE/POD/CONTAINER.log)",
         "logs/shop/web.log: not read, it belongs 1 folders deeper",
-        "logs/shop/a/b/: no folder of a bundle",
-        "metrics/a/: no folder of a bundle",
-        "extra/a/: no folder of a bundle",
+        "logs/shop/a/b/: not part of the bundle layout",
+        "metrics/a/: not part of the bundle layout",
+        "extra/a/: not part of the bundle layout",
         "x/: not part of the bundle layout, so it was not read",
     ):
         assert said in gaps

@@ -227,7 +227,7 @@ class TestAlerts:
     def test_an_answer_without_alerts_is_named(self, tmp_path: Path) -> None:
         said = {"status": "error", "errorType": "internal", "error": "no"}
         found = read_evidence(bundle(tmp_path, WEB, files={"alerts.json": said}))
-        assert any(gap.startswith("alerts.json: no list of alerts") for gap in found.gaps)
+        assert any(gap.startswith("alerts.json: expected a list of alerts") for gap in found.gaps)
 
 
 class TestWhatIsBroken:
@@ -323,7 +323,7 @@ class TestWhatIsBroken:
             Bundle(write(tmp_path, "file", "x"))
         with pytest.raises(BundleError, match="File name too long"):
             Bundle(tmp_path / ("x" * 300))
-        with pytest.raises(BundleError, match=r"neither bundle.json nor objects/ is there; it seems to be a part of"):
+        with pytest.raises(BundleError, match=r"neither bundle.json nor objects/; it appears to be inside"):
             Bundle(bundle(tmp_path / "whole", WEB) / "objects")
         write(tmp_path, "others/notes.txt", "x")
         with pytest.raises(BundleError, match="not a bundle"):
@@ -370,7 +370,7 @@ class TestNothingOutside:
         root = bundle(tmp_path, WEB)
         write(root, "objects/pods.json", listed([SICK]))
         small = Bundle(root, Bounds(file_bytes=100))
-        with pytest.raises(Broken, match="too many to be read"):
+        with pytest.raises(Broken, match="file too large"):
             small.objects(kinds.POD)
         for n in range(20):
             write(root, f"extra/{n}.txt", "x")
