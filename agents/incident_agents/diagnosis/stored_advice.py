@@ -31,7 +31,7 @@ def parse_explanation(advice: str) -> str:
 
 def parse_targets(advice: str, summary: str) -> list[Remedy] | None:
     """Return one Remedy per object that the first instruction may change, or None if the summary is only a guess."""
-    if "; probably therefore " in summary:
+    if "; probably " in summary:
         return None
     action = _FIRST_ACTION_END.split(_PARENTHESES.sub("", advice), maxsplit=1)[0]
     candidates = [

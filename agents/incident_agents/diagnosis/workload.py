@@ -9,6 +9,7 @@ from functools import cached_property
 from typing import Any
 
 from incident_agents.diagnosis.reigns import reigned_well
+from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.api.meta import TargetRef
@@ -134,9 +135,10 @@ class Workload:
     @property
     def one_by_one(self) -> str:
         """What its rollout needs where the new pod waits for what the old one holds."""
-        return (
+        return Remedy(
             f"Let {self.short} end an old pod before it starts a new one: maxSurge: 0 and maxUnavailable: 1 in "
-            f"{_STRATEGIES.get(self.kind)}.rollingUpdate."
+            f"{_STRATEGIES.get(self.kind)}.rollingUpdate.",
+            target=self.short,
         )
 
     @property

@@ -119,4 +119,4 @@ def remedy(case: Case, complaint: Complaint) -> str:
         known = f"image {workload.image}"
     where = f" Look at {known}." if known else ""
     quoted = f'{helps}: "{gist(complaint.words, _QUOTED)}".'
-    return f"{quoted}{where}" if len(quoted) + len(where) <= LONGEST else quoted
+    return Remedy.of(helps).with_text(f"{quoted}{where}" if len(quoted) + len(where) <= LONGEST else quoted)

@@ -75,7 +75,7 @@ def complained_of(case: Case, finding: Finding) -> Reason | None:
         (citing.of_object(source.object, edit.path),) if edit is not None else (),
         ""
         if finding.facts.get("remedy")
-        else Remedy(f"Correct or remove in {source} what its last line names{tail}", target=str(source)),
+        else Remedy(f"Correct or remove in {source} what its last line names{tail}", target=source.name),
         sure=meant is not None,
     )
 

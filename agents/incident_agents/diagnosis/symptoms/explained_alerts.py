@@ -29,7 +29,6 @@ from incident_commander.intake.severity import severity_of
 from incident_commander.intake.target import candidates
 from incident_commander.ports import Object
 
-_OBJECT = re.compile(r"about (?P<object>[A-Z]\w+ \S+), (?P<state>wh.*)", re.DOTALL)
 _SHOWN = 5
 """Sentences; the page has room for no more."""
 _NAMED = 3
@@ -46,6 +45,8 @@ class Explanation:
 
     words: str
     lasts: bool = True
+    subject: str = ""
+    """The alert's object as ``Kind name``. If set, ``words`` is a relative clause about that object."""
 
 
 def explanations(case: Case) -> list[str]:
@@ -53,11 +54,10 @@ def explanations(case: Case) -> list[str]:
     found: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
     for alert in case.told:
         if fires(case, alert, any_severity=True) and (why := explanation(case, alert)) is not None:
-            named = _OBJECT.match(why.words)
-            names, objects = found.setdefault(named["state"] if named is not None else why.words, ({}, {}))
+            names, objects = found.setdefault(why.words, ({}, {}))
             names[alert.name] = None
-            if named is not None:
-                objects[named["object"]] = None
+            if why.subject:
+                objects[why.subject] = None
     sentences = [
         f"{_listed([*names])} {'fires' if len(names) == 1 else 'fire'} "
         f"{f'about {_listed([*objects])}, ' if objects else ''}{why}"
@@ -149,7 +149,7 @@ def _of(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explanation]:
         return
     if obj is None:
         if (kind == kinds.NODE or (kind in _PASSING and of_objects(alert))) and _all_read(case, kind, ref.namespace):
-            yield Explanation(f"about {ref.kind} {ref.name}, which does not exist any more")
+            yield Explanation(subject=f"{ref.kind} {ref.name}", words="which does not exist any more")
         return
     if kind == kinds.POD:
         yield from _of_pod(case, alert, obj)
@@ -159,25 +159,28 @@ def _of(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explanation]:
         least, most = (fields.integer(obj, "spec", part) for part in ("minReplicas", "maxReplicas"))
         if least is not None and least == most and "max" in alert.name.lower():
             yield Explanation(
-                f"about HPA {ref.name}, whose minimum and maximum are both {most}: it is always at its maximum"
+                subject=f"HPA {ref.name}",
+                words=f"whose minimum and maximum are both {most}: it is always at its maximum",
             )
         elif "max" in alert.name.lower() and fields.condition(obj, "ScalingLimited").get("status") == "False":
-            yield Explanation(f"about HPA {ref.name}, whose metrics ask for no more than it has", lasts=False)
+            yield Explanation(subject=f"HPA {ref.name}", words="whose metrics ask for no more than it has", lasts=False)
     elif of_objects(alert) and kind in _LASTING:
         workload = case.workload_of(obj)
         if workload is not None and workload.health.healthy:
             how = "whose pods are all ready" if workload.ready else "which is to run no pods"
-            yield Explanation(f"about {ref.kind} {ref.name}, {how}", lasts=False)
+            yield Explanation(subject=f"{ref.kind} {ref.name}", words=how, lasts=False)
     elif kind == kinds.NODE and of_objects(alert) and fields.condition(obj, "Ready").get("status") == "True":
         yield Explanation(
-            f"about Node {ref.name}, which is ready{_since(case, fields.condition(obj, 'Ready'))}", lasts=False
+            subject=f"Node {ref.name}",
+            words=f"which is ready{_since(case, fields.condition(obj, 'Ready'))}",
+            lasts=False,
         )
 
 
 def _of_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]:
     name, place = fields.name(pod), fields.namespace(pod)
     if pods.phase(pod) == "Succeeded":
-        yield Explanation(f"about Pod {name}, which has completed")
+        yield Explanation(subject=f"Pod {name}", words="which has completed")
     elif pods.phase(pod) == "Failed":
         why = fields.text(pod, "status", "reason") or fields.text(fields.condition(pod, "DisruptionTarget"), "reason")
         ended = "were evicted" if why == "Evicted" else f"ended ({why})" if why else "failed"
@@ -188,13 +191,15 @@ def _of_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]:
                 f"about pods that {ended}{_ago(case, ended_at(pod))} and were replaced; delete them: {command}"
             )
     elif pods.terminating(pod) and not pods.lingers(pod, case.now):
-        yield Explanation(f"about Pod {name}, which is being deleted")
+        yield Explanation(subject=f"Pod {name}", words="which is being deleted")
     elif _counts_cache(alert):
         yield from _of_memory(case, pod, alert.labels.get("container", ""))
     elif of_objects(alert) and pods.ready(pod) and not case.unwell(pod):
         again = f"; {restart}" if (restart := last_restart(case, [pod])) else ""
         yield Explanation(
-            f"about Pod {name}, which is ready{_since(case, fields.condition(pod, 'Ready'))}{again}", lasts=False
+            subject=f"Pod {name}",
+            words=f"which is ready{_since(case, fields.condition(pod, 'Ready'))}{again}",
+            lasts=False,
         )
 
 
@@ -233,7 +238,8 @@ def _of_memory(case: Case, pod: Object, name: str) -> Iterator[Explanation]:
         share = max(value for _, value in points) / float(limit)
         if share <= _ROOMY:
             yield Explanation(
-                f"about Pod {fields.name(pod)}, whose working set stays at {share:.0%} of its limit or below: a rule "
+                subject=f"Pod {fields.name(pod)}",
+                words=f"whose working set stays at {share:.0%} of its limit or below: a rule "
                 "on container_memory_usage_bytes counts the page cache too, which the kernel takes back",
                 lasts=False,
             )
@@ -242,18 +248,21 @@ def _of_memory(case: Case, pod: Object, name: str) -> Iterator[Explanation]:
 def _of_job(case: Case, job: Object) -> Iterator[Explanation]:
     name = fields.name(job)
     if fields.flag(job, "spec", "suspend"):
-        yield Explanation(f"about Job {name}, which is suspended")
+        yield Explanation(subject=f"Job {name}", words="which is suspended")
     elif fields.condition(job, "Complete").get("status") == "True":
-        yield Explanation(f"about Job {name}, which has completed")
+        yield Explanation(subject=f"Job {name}", words="which has completed")
     elif failed(job):
         when, later = _ago(case, finished_at(job)), successor(case, job)
         delete = f"delete it: kubectl delete job {name} -n {fields.namespace(job)}"
         if later is not None:
             yield Explanation(
-                f"about Job {name}, which failed{when}; {fields.name(later)} has completed since, so {delete}"
+                subject=f"Job {name}",
+                words=f"which failed{when}; {fields.name(later)} has completed since, so {delete}",
             )
         elif is_over(case, job):
-            yield Explanation(f"about Job {name}, which failed{when}; unless its work is still missed, {delete}")
+            yield Explanation(
+                subject=f"Job {name}", words=f"which failed{when}; unless its work is still missed, {delete}"
+            )
 
 
 def _unscraped(case: Case, alert: Alert, refs: tuple[TargetRef, ...]) -> Iterator[Explanation]:
