@@ -1,4 +1,4 @@
-"""Diagnosis: ranked causes from evidence. ``engine`` decides, ``vote`` judges a plan.
+"""Rank the likely causes of an incident from evidence. ``engine`` diagnoses; ``vote`` evaluates a plan.
 
-An analyser asks the case, ``topology``, ``metrics`` and ``symptoms``; each of these may ask those named before it.
+Analysers build on ``case``, ``topology``, ``metrics`` and ``symptoms``. Each may import those listed before it.
 """

@@ -1,4 +1,4 @@
-"""When it means something that an object is not among those that were read."""
+"""Decide whether an object that is missing from the evidence really does not exist."""
 
 from __future__ import annotations
 
@@ -8,19 +8,19 @@ from incident_commander.evidence.evidence import Evidence
 
 
 def all_read(evidence: Evidence, kind: Kind, namespace: str | None = None) -> bool:
-    """Whether there are no others of a kind, in that namespace.
+    """Return True if the evidence contains every object of the kind in the namespace.
 
-    ``Evidence.asked`` is true as well of one object that was pasted, and of a list that was cut.
+    ``Evidence.asked`` is weaker: it is also true for a single pasted object or a truncated list.
     """
     if not evidence.asked(kind) or kind.resource in evidence.partial:
         return False
     if not kind.namespaced or namespace is None:
         return True
-    if evidence.pasted and (shown := evidence.of(kind)):  # each command has a namespace of its own
-        return any(fields.namespace(one) == namespace for one in shown)
+    if evidence.pasted and (objects := evidence.of(kind)):  # each pasted command may cover a different namespace
+        return any(fields.namespace(obj) == namespace for obj in objects)
     return evidence.namespace in (None, namespace)
 
 
 def lacks(evidence: Evidence, kind: Kind, namespace: str, name: str) -> bool:
-    """Whether an object is known not to exist."""
+    """Return True if the object is known not to exist."""
     return all_read(evidence, kind, namespace) and evidence.find(kind, namespace, name) is None

@@ -1,11 +1,11 @@
-"""Diagnosis after a change: is the cause that was acted on gone, or only out of sight?
+"""Diagnosis after a remediation: is the cause fixed, or only masked?
 
-It stands in three ways. It shows again, in what was seen since the change. It strikes when a pod starts, none has
-started since, and what pods are made of still needs what was missing: the next start fails, whoever brings it about.
-Or it is a leak of the same program, which a restart has only emptied.
+A cause can persist in three ways. It recurs in the evidence collected since the change. It only affects starting pods,
+none has started since, and the pod template still needs the missing object. Or it is a memory leak that a restart has
+only reset.
 
-And a release that was taken back may need what somebody has deleted since: then the next start fails for that. Or the
-release was not at fault at all, but an edit of what it read: the pods that serve on have not read that yet.
+A rollback has two further risks. The old revision may need an object that has since been deleted. Or the fault was a
+configuration edit rather than the release, and the running pods have not loaded that edit yet.
 """
 
 from __future__ import annotations
@@ -34,152 +34,174 @@ from incident_commander.evidence.pods import all_containers
 from incident_commander.evidence.revisions import in_newest, revisions
 from incident_commander.ports import Object
 
-_SURE = 90
-"""What a spec refers to and what is not there are facts."""
-_EITHER = 50
-"""One of two changes was at fault."""
-_OF_REGISTRY = frozenset({Cause.IMAGE_PULL_UNAUTHORIZED, Cause.IMAGE_REGISTRY_UNREACHABLE})
-"""About all images of a repository, whatever their tag."""
-_NAMED = {"secret": "secret", "configMap": "configmap", "claim": "claimname", "serviceAccount": "serviceaccount"}
-"""Facts that name what a pod needs, and a word in the names of the fields in which it does."""
-_MADE_BY_PEOPLE = {"secret": kinds.SECRET, "configMap": kinds.CONFIG_MAP, "serviceAccount": kinds.SERVICE_ACCOUNT}
-"""Those whose absence is the cause."""
+_MISSING_REFERENCE_CONFIDENCE = 90
+"""High, because both the reference and the absence are observed directly."""
+_AMBIGUOUS_CONFIDENCE = 50
+"""Either the release or the configuration edit may be at fault."""
+_REGISTRY_CAUSES = frozenset({Cause.IMAGE_PULL_UNAUTHORIZED, Cause.IMAGE_REGISTRY_UNREACHABLE})
+"""Causes that affect every tag of an image repository."""
+_REFERENCE_FIELDS = {
+    "secret": "secret",
+    "configMap": "configmap",
+    "claim": "claimname",
+    "serviceAccount": "serviceaccount",
+}
+"""Maps each fact that names a pod dependency to a substring of the pod spec fields that reference it."""
+_REQUIRED_KINDS = {"secret": kinds.SECRET, "configMap": kinds.CONFIG_MAP, "serviceAccount": kinds.SERVICE_ACCOUNT}
+"""Dependencies whose absence is itself the cause."""
 
 
 def aftermath(evidence: Evidence, incident: Incident, now: datetime) -> Diagnosis | None:
-    """What is so after the change that is being measured. None: nothing was changed.
+    """Diagnose the state after the change under verification. Return None if nothing was changed.
 
-    Where the cause that the plan acted on waits for the next start of a pod it comes first, as it was found before.
+    If the original cause will recur at the next pod start, its hypothesis is ranked first.
     """
-    measured, plan = incident.status.verification, incident.status.plan
-    if measured is None or measured.started_at is None or plan is None:
+    verification, plan = incident.status.verification, incident.status.plan
+    if verification is None or verification.started_at is None or plan is None:
         return None
-    after = work_up(seen_since(evidence, measured.started_at), incident, now)
-    known = next((h for h in incident.status.hypotheses if h.cause is plan.cause and is_about(h, plan.object)), None)
-    # What an edit broke is whole again when that is taken back, though pods are made as they were.
+    after = work_up(seen_since(evidence, verification.started_at), incident, now)
+    original = next((h for h in incident.status.hypotheses if h.cause is plan.cause and is_about(h, plan.object)), None)
+    # Reverting an edit fixes the cause even though the pod template is unchanged.
     restored = {step.target.short for step in plan.steps if step.action is ActionName.REVERT_CHANGE}
-    hidden = _hidden(evidence, known, measured.started_at) if known is not None and not restored else None
-    next_failure = _absent(evidence, plan.object, measured.started_at)
-    unread = _unread(after.case, known, restored) if known is not None else None
-    hypotheses = [*filter(None, (hidden, next_failure, unread)), *after.diagnosis.hypotheses][:8]
-    return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "after": measured.attempt_id})
+    masked = (
+        _find_masked_cause(evidence, original, verification.started_at)
+        if original is not None and not restored
+        else None
+    )
+    next_failure = _find_missing_reference(evidence, plan.object, verification.started_at)
+    pending_edit = _find_pending_edit(after.case, original, restored) if original is not None else None
+    hypotheses = [*filter(None, (masked, next_failure, pending_edit)), *after.diagnosis.hypotheses][:8]
+    return after.diagnosis.model_copy(update={"hypotheses": hypotheses, "after": verification.attempt_id})
 
 
-def _hidden(evidence: Evidence, known: Hypothesis, changed_at: datetime) -> Hypothesis | None:
-    """What was found before, with what fails next; None where nothing speaks for it any more."""
-    ref = known.object
-    workload = _workload(evidence, ref)
+def _find_masked_cause(evidence: Evidence, original: Hypothesis, changed_at: datetime) -> Hypothesis | None:
+    """Return the original hypothesis with a warning if its cause is only masked, otherwise None."""
+    ref = original.object
+    workload = _find_workload(evidence, ref)
     if workload is None:
         return None
     spec = fields.mapping(workload, "spec", "template", "spec")
-    if known.cause is Cause.MEMORY_LEAK and _images(_spec_then(evidence, workload, known)) == _images(spec):
-        summary = f"{ref} runs the same program as before, and its memory is full again{_when(known)}: {known.summary}"
-        return known.model_copy(update={"summary": citing.spoken(summary, 1024)})
-    at_start = known.cause.record.at_start and not _started(evidence, workload, changed_at)
-    if not at_start or not _needs_it_still(evidence, workload, known):
+    if original.cause is Cause.MEMORY_LEAK and _list_images(
+        _get_diagnosed_spec(evidence, workload, original)
+    ) == _list_images(spec):
+        summary = (
+            f"{ref} still runs the same image and will run out of memory again{_format_time_to_oom(original)}: "
+            f"{original.summary}"
+        )
+        return original.model_copy(update={"summary": citing.spoken(summary, 1024)})
+    at_start = original.cause.record.at_start and not _has_new_ready_pod(evidence, workload, changed_at)
+    if not at_start or not _has_same_startup_fault(evidence, workload, original):
         return None
-    return known.model_copy(update={"summary": citing.spoken(f"{_next_start(ref)}: {known.summary}", 1024)})
+    return original.model_copy(
+        update={"summary": citing.spoken(f"{_format_restart_warning(ref)}: {original.summary}", 1024)}
+    )
 
 
-def _unread(after: Case, known: Hypothesis, restored: Collection[str]) -> Hypothesis | None:
-    """In doubt: a program ended that had read what was changed since the pods that serve have started.
+def _find_pending_edit(after: Case, original: Hypothesis, restored: Collection[str]) -> Hypothesis | None:
+    """Return a warning if the crashed pods had loaded a configuration edit that the running pods have not.
 
-    It ended either for that or for what its release brought, and only the next start can tell.
+    Either that edit or the release caused the crash. Only the next pod start can show which.
     """
-    workload = next((one for one in after.workloads if one.ref == str(known.object)), None)
-    source = outdated(workload) if workload is not None and "exitCode" in known.facts else ""
+    workload = next((candidate for candidate in after.workloads if candidate.ref == str(original.object)), None)
+    source = outdated(workload) if workload is not None and "exitCode" in original.facts else ""
     if not source or source in restored:
         return None
     summary = (
-        f"the next restart, drain or scale-up of {known.object} may fail: {source} was changed after all of its pods "
-        f"had read it, and what has read it since ended. Check that change, then restart one pod: {known.summary}"
+        f"the next restart, drain or scale-up of {original.object} may fail: {source} changed after the running pods "
+        "loaded it, and the pods that loaded the new version crashed. Review that change, then restart one pod: "
+        f"{original.summary}"
     )
     cause = Cause.CONFIGURATION_CHANGED
-    return Hypothesis(cause=cause, object=known.object, confidence=_EITHER, summary=citing.spoken(summary, 1024))
+    return Hypothesis(
+        cause=cause, object=original.object, confidence=_AMBIGUOUS_CONFIDENCE, summary=citing.spoken(summary, 1024)
+    )
 
 
-def _absent(evidence: Evidence, ref: TargetRef | None, changed_at: datetime) -> Hypothesis | None:
-    """What pods need to start as they are made now, and nobody has any more; None where one has started since."""
-    workload = _workload(evidence, ref)
-    if workload is None or _started(evidence, workload, changed_at):
+def _find_missing_reference(evidence: Evidence, ref: TargetRef | None, changed_at: datetime) -> Hypothesis | None:
+    """Return a hypothesis if the pod template references a missing object and no pod has started since the change."""
+    workload = _find_workload(evidence, ref)
+    if workload is None or _has_new_ready_pod(evidence, workload, changed_at):
         return None
     spec = fields.mapping(workload, "spec", "template", "spec")
-    gone = ", ".join(f"{kind.kind} {name}" for kind, name in absent(evidence, fields.namespace(workload), spec))
-    if not gone:
+    missing = ", ".join(f"{kind.kind} {name}" for kind, name in absent(evidence, fields.namespace(workload), spec))
+    if not missing:
         return None
-    summary = citing.spoken(f"{_next_start(ref)}: it needs {gone}, which does not exist", 1024)
-    return Hypothesis(cause=Cause.CONFIG_MISSING, object=ref, confidence=_SURE, summary=summary)
+    summary = citing.spoken(f"{_format_restart_warning(ref)}: it needs {missing}, which does not exist", 1024)
+    return Hypothesis(cause=Cause.CONFIG_MISSING, object=ref, confidence=_MISSING_REFERENCE_CONFIDENCE, summary=summary)
 
 
-def _workload(evidence: Evidence, ref: TargetRef | None) -> Object | None:
+def _find_workload(evidence: Evidence, ref: TargetRef | None) -> Object | None:
     kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
     return evidence.find(kind, ref.namespace, ref.name) if ref is not None and kind is not None else None
 
 
-def _next_start(ref: TargetRef | None) -> str:
-    return f"the next restart, drain or scale-up of {ref} fails, since no pod of it has started after the change"
+def _format_restart_warning(ref: TargetRef | None) -> str:
+    return f"the next restart, drain or scale-up of {ref} will fail (no pod has started since the change)"
 
 
-def _started(evidence: Evidence, workload: Object, since: datetime) -> bool:
-    """Whether a pod as they are made now was made since then, and is ready."""
-    known = revisions(workload, evidence.objects)
+def _has_new_ready_pod(evidence: Evidence, workload: Object, since: datetime) -> bool:
+    """Return True if a pod of the newest revision was created after ``since`` and is ready."""
+    history = revisions(workload, evidence.objects)
     return any(
-        made >= since and pods.ready(pod) and in_newest(pod, workload, known) is not False
+        created_at >= since and pods.ready(pod) and in_newest(pod, workload, history) is not False
         for pod in pods_of(workload, evidence.objects)
-        if (made := fields.created(pod)) is not None
+        if (created_at := fields.created(pod)) is not None
     )
 
 
-def _needs_it_still(evidence: Evidence, workload: Object, known: Hypothesis) -> bool:
-    """Whether what could not start then is, as far as the cause goes, what would be started now."""
-    spec, facts = fields.mapping(workload, "spec", "template", "spec"), known.facts
+def _has_same_startup_fault(evidence: Evidence, workload: Object, original: Hypothesis) -> bool:
+    """Return True if the pod template still has the image, reference or spec that kept pods from starting."""
+    spec, facts = fields.mapping(workload, "spec", "template", "spec"), original.facts
     if image := facts.get("image"):
-        return any(_same_image(known.cause, image, other) for other in _images(spec))
-    if named := {fact: name for fact in _NAMED if (name := facts.get(fact))}:
-        needed = any(_refers(spec, _NAMED[fact], name) for fact, name in named.items())
-        return needed and not any(_exists(evidence, workload, fact, name, known) for fact, name in named.items())
-    return _spec_then(evidence, workload, known) == spec
+        return any(_is_same_image(original.cause, image, other) for other in _list_images(spec))
+    if dependencies := {fact: name for fact in _REFERENCE_FIELDS if (name := facts.get(fact))}:
+        needed = any(_has_reference(spec, _REFERENCE_FIELDS[fact], name) for fact, name in dependencies.items())
+        return needed and not any(
+            _was_created(evidence, workload, fact, name, original) for fact, name in dependencies.items()
+        )
+    return _get_diagnosed_spec(evidence, workload, original) == spec
 
 
-def _spec_then(evidence: Evidence, workload: Object, known: Hypothesis) -> dict[str, Any]:
-    """What pods were made of when the cause was found; empty when that revision is gone."""
-    number = known.facts.get("currentRevision")
-    then = next((r for r in revisions(workload, evidence.objects) if str(r.number) == number), None)
-    return fields.mapping(then.template, "spec") if then is not None else {}
+def _get_diagnosed_spec(evidence: Evidence, workload: Object, original: Hypothesis) -> dict[str, Any]:
+    """Return the pod spec at the time of the diagnosis, or an empty dict if that revision is gone."""
+    number = original.facts.get("currentRevision")
+    revision = next((r for r in revisions(workload, evidence.objects) if str(r.number) == number), None)
+    return fields.mapping(revision.template, "spec") if revision is not None else {}
 
 
-def _when(known: Hypothesis) -> str:
-    """How long an empty memory lasts, by what was measured before."""
-    limit, growth = (fields.quantity(known.facts, name) for name in ("memoryLimit", "growthPerHour"))
+def _format_time_to_oom(original: Hypothesis) -> str:
+    """Describe how soon a restarted container reaches its memory limit at the measured growth rate."""
+    limit, growth = (fields.quantity(original.facts, name) for name in ("memoryLimit", "growthPerHour"))
     return f" about {limit / growth:.1f} h after each start" if limit and growth and growth > 0 else " sooner or later"
 
 
-def _images(spec: dict[str, Any]) -> list[str]:
+def _list_images(spec: dict[str, Any]) -> list[str]:
     return [fields.text(container, "image") for container in all_containers(spec)]
 
 
-def _same_image(cause: Cause, one: str, other: str) -> bool:
-    if cause not in _OF_REGISTRY:
-        return one == other
-    first, second = image_reference.parsed(one), image_reference.parsed(other)
+def _is_same_image(cause: Cause, image: str, other: str) -> bool:
+    if cause not in _REGISTRY_CAUSES:
+        return image == other
+    first, second = image_reference.parsed(image), image_reference.parsed(other)
     return (first.host, first.repository) == (second.host, second.repository)
 
 
-def _refers(spec: Any, word: str, name: str) -> bool:
-    """Whether a field whose name has the word holds the name, itself or as that of what it refers to."""
+def _has_reference(spec: Any, key_part: str, name: str) -> bool:
+    """Return True if a field whose key contains ``key_part`` references ``name``, directly or by its ``name`` key."""
     if isinstance(spec, list):
-        return any(_refers(part, word, name) for part in spec)
+        return any(_has_reference(part, key_part, name) for part in spec)
     if not isinstance(spec, dict):
         return False
     return any(
-        (word in str(key).lower() and name in (value, fields.text(value, "name"))) or _refers(value, word, name)
+        (key_part in str(key).lower() and name in (value, fields.text(value, "name")))
+        or _has_reference(value, key_part, name)
         for key, value in spec.items()
     )
 
 
-def _exists(evidence: Evidence, workload: Object, fact: str, name: str, known: Hypothesis) -> bool:
-    """Whether somebody has made what was missing meanwhile. On a live cluster nobody may look for Secrets."""
-    kind = _MADE_BY_PEOPLE.get(fact)
-    found = evidence.find(kind, fields.namespace(workload), name) if kind is not None else None
-    keys = {"", *fields.mapping(found, "data"), *fields.mapping(found, "binaryData")}
-    return found is not None and known.facts.get("key", "") in keys
+def _was_created(evidence: Evidence, workload: Object, fact: str, name: str, original: Hypothesis) -> bool:
+    """Return True if the missing object or key has since been created. Secrets are not readable on a live cluster."""
+    kind = _REQUIRED_KINDS.get(fact)
+    obj = evidence.find(kind, fields.namespace(workload), name) if kind is not None else None
+    keys = {"", *fields.mapping(obj, "data"), *fields.mapping(obj, "binaryData")}
+    return obj is not None and original.facts.get("key", "") in keys

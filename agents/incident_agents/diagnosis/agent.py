@@ -1,4 +1,4 @@
-"""Diagnosis as an agent: what it reads, and when it speaks again."""
+"""The Diagnosis agent: decides when to publish a diagnosis, and votes on plans."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from incident_commander.evidence.redaction.echoes import hide_echoes
 from incident_commander.evidence.redaction.tenancy import confine_to_namespaces
 from incident_commander.verification.cause import is_asked
 
-_NOTABLE = 5
-"""Points of confidence; a smaller difference is not worth a write that wakes everybody."""
+_MIN_CONFIDENCE_CHANGE = 5
+"""A smaller change in confidence is not worth a status write, which wakes every agent."""
 
 
 class DiagnosisAgent:
-    """Gathers everything about the target and its neighbourhood."""
+    """Diagnoses an Incident from evidence about its target and the related objects."""
 
     role = Role.DIAGNOSIS
     speaks_in = frozenset({Phase.DIAGNOSING, Phase.VERIFYING})
@@ -29,39 +29,52 @@ class DiagnosisAgent:
         self._source = source
 
     async def speak(self, case: Case) -> Diagnosis | None:
-        """At once; and again while nobody would act on what it said, and it sees something else than before.
+        """Return a diagnosis to publish, or None if there is nothing new.
 
-        After a change once more, when it is asked whether the cause is gone.
+        The first is published immediately, and updated while its confidence is too low to act on. One more is published
+        after a remediation, when verification requests it.
         """
         before = case.own.body if case.own is not None and isinstance(case.own.body, Diagnosis) else None
         if case.incident.status.phase is Phase.VERIFYING:
-            return await self._after_change(case, before)
-        said = _top(before) if before is not None else None
-        if said is not None and said.confidence >= MIN_CONFIDENCE:
+            return await self._diagnose_after_change(case, before)
+        previous_top = _get_top_hypothesis(before) if before is not None else None
+        if previous_top is not None and previous_top.confidence >= MIN_CONFIDENCE:
             return None
-        found = _prepare_for_readers(case, *await self._source.diagnosis(case.incident))
-        # That all alerts have a harmless reason counts only for those that there were.
-        again = (
-            bool(found.explained) and case.own is not None and case.own.generation != case.incident.metadata.generation
+        diagnosis = _prepare_for_readers(case, *await self._source.diagnosis(case.incident))
+        # "All alerts are benign" applies only to the alerts that the Incident had at the time.
+        alerts_changed = (
+            bool(diagnosis.explained)
+            and case.own is not None
+            and case.own.generation != case.incident.metadata.generation
         )
-        return found if said is None or again or _differs(said, _top(found)) else None
+        return (
+            diagnosis
+            if previous_top is None
+            or alerts_changed
+            or _is_worth_publishing(previous_top, _get_top_hypothesis(diagnosis))
+            else None
+        )
 
-    async def _after_change(self, case: Case, before: Diagnosis | None) -> Diagnosis | None:
-        measured = case.incident.status.verification
-        if measured is None or not is_asked(measured) or (before is not None and before.after == measured.attempt_id):
+    async def _diagnose_after_change(self, case: Case, before: Diagnosis | None) -> Diagnosis | None:
+        verification = case.incident.status.verification
+        if (
+            verification is None
+            or not is_asked(verification)
+            or (before is not None and before.after == verification.attempt_id)
+        ):
             return None
         evidence = await self._source.evidence(case.incident)
         diagnosis = aftermath(evidence, case.incident, case.now)
         return diagnosis and _prepare_for_readers(case, evidence, diagnosis)
 
     async def vote(self, case: Case, plan: Plan) -> Ballot:
-        """On evidence gathered now, not on what was said before; on a part of it where that is enough for a yes."""
-        if (sure := await self._source.certain(case.incident, plan.cause)) is not None:
-            ballot = vote(plan, _prepare_for_readers(case, sure[0], Diagnosis(hypotheses=sure[1][:8])))
+        """Vote on freshly collected evidence, using a subset if that is enough to approve."""
+        if (confirmed := await self._source.certain(case.incident, plan.cause)) is not None:
+            ballot = vote(plan, _prepare_for_readers(case, confirmed[0], Diagnosis(hypotheses=confirmed[1][:8])))
             if ballot.decision is Decision.APPROVE:
                 return ballot
-        found = _prepare_for_readers(case, *await self._source.diagnosis(case.incident))
-        return vote(plan, found)
+        diagnosis = _prepare_for_readers(case, *await self._source.diagnosis(case.incident))
+        return vote(plan, diagnosis)
 
 
 def _prepare_for_readers(case: Case, evidence: Evidence, diagnosis: Diagnosis) -> Diagnosis:
@@ -69,11 +82,11 @@ def _prepare_for_readers(case: Case, evidence: Evidence, diagnosis: Diagnosis) -
     return hide_echoes(confine_to_namespaces(diagnosis, {case.incident.metadata.namespace}), evidence)
 
 
-def _top(diagnosis: Diagnosis) -> Hypothesis | None:
+def _get_top_hypothesis(diagnosis: Diagnosis) -> Hypothesis | None:
     return diagnosis.hypotheses[0] if diagnosis.hypotheses else None
 
 
-def _differs(before: Hypothesis, now: Hypothesis | None) -> bool:
+def _is_worth_publishing(before: Hypothesis, now: Hypothesis | None) -> bool:
     if now is None or (now.cause, now.object) != (before.cause, before.object):
         return True
-    return now.confidence >= MIN_CONFIDENCE or abs(now.confidence - before.confidence) >= _NOTABLE
+    return now.confidence >= MIN_CONFIDENCE or abs(now.confidence - before.confidence) >= _MIN_CONFIDENCE_CHANGE

@@ -1,4 +1,4 @@
-"""The evidence of one incident, arranged for analysers: workloads, events, logs, and what is near the target."""
+"""The evidence of one incident, indexed for analysers: workloads, events, logs and objects related to the target."""
 
 from __future__ import annotations
 
@@ -33,22 +33,22 @@ FRESH = timedelta(hours=1)
 """Older events and terminations are history, not symptoms."""
 
 RECOVERED = timedelta(minutes=10)
-"""The kubelet's back-off is at most five minutes: who is ready for twice that is not in a loop."""
+"""Twice the kubelet's maximum backoff: a container that has been ready this long is not crash-looping."""
 
-_OCCASIONS, _COMPLAINTS = 20, 400
-"""Lines of one kind whose addresses are read, and complaints of one log: the last ones."""
+_MAX_LINES_PER_PATTERN, _MAX_ERRORS_PER_LOG = 20, 400
+"""Only the most recent lines are parsed for addresses."""
 
 
 def grouped(things: Iterable[_T], by: Callable[[_T], _K]) -> dict[_K, list[_T]]:
-    """By what they have in common, in the order in which each first comes."""
-    found: dict[_K, list[_T]] = {}
-    for thing in things:
-        found.setdefault(by(thing), []).append(thing)
-    return found
+    """Group items by key, in order of first appearance."""
+    groups: dict[_K, list[_T]] = {}
+    for item in things:
+        groups.setdefault(by(item), []).append(item)
+    return groups
 
 
 def telling(alerts: Sequence[Alert]) -> Sequence[Alert]:
-    """Those that say something about what they watch."""
+    """Return the alerts that report a measured problem, excluding meta-alerts and failed queries."""
     return [alert for alert in alerts if measured(alert) and not is_signal(alert)]
 
 
@@ -57,20 +57,20 @@ def once(lookup: Callable[Concatenate[Case, _P], Iterator[_T]]) -> Callable[Conc
 @overload
 def once(lookup: Callable[Concatenate[Case, _P], _T]) -> Callable[Concatenate[Case, _P], _T]: ...
 def once(lookup: Callable[..., Any]) -> Callable[..., Any]:
-    """A lookup that is made once for a case and its arguments: workloads, objects, names. What it yields is a list."""
+    """Cache a lookup per case and arguments (workloads, objects or names). A generator's result becomes a list."""
 
     @wraps(lookup)
-    def looked_up(case: Case, *args: Any) -> Any:
+    def cached_lookup(case: Case, *args: Any) -> Any:
         def make() -> Any:
-            found = lookup(case, *args)
-            return list(found) if isinstance(found, Iterator) else found
+            result = lookup(case, *args)
+            return list(result) if isinstance(result, Iterator) else result
 
-        return case.once((lookup, *map(_named, args)), make)
+        return case.once((lookup, *map(_make_cache_key, args)), make)
 
-    return looked_up
+    return cached_lookup
 
 
-def _named(argument: Any) -> object:
+def _make_cache_key(argument: Any) -> object:
     if isinstance(argument, Workload):
         return argument.ref
     return reference(argument) if isinstance(argument, dict) else argument
@@ -78,13 +78,13 @@ def _named(argument: Any) -> object:
 
 @dataclass(frozen=True)
 class Case:
-    """Lookups over evidence, each computed once. ``now`` is the time of judging."""
+    """Cached lookups over the evidence. ``now`` is the time of the diagnosis."""
 
     evidence: Evidence
     incident: Incident | None
     now: datetime
     answering: Callable[[Case], frozenset[str]] = lambda _: frozenset()
-    """Who answers requests without errors now, as far as that is measured."""
+    """Returns the workloads whose metrics show that they currently serve requests without errors."""
 
     @property
     def told(self) -> Sequence[Alert]:
@@ -93,23 +93,23 @@ class Case:
 
     @property
     def called(self) -> bool:
-        """Whether alerts brought it here, and nobody asks about the target himself."""
+        """Whether alerts triggered the diagnosis, rather than a user's request."""
         return self.incident is not None and bool(self.incident.spec.alerts)
 
     @cached_property
     def alerts(self) -> Sequence[Alert]:
-        """Those of them that tell of a trouble: no signals of alerting itself, and none that nobody measured."""
+        """The alerts that report a measured problem, excluding meta-alerts and failed queries."""
         return telling(self.told)
 
     def once(self, key: object, make: Callable[[], _T]) -> _T:
-        """What ``make`` returns, computed once for each key: for lookups that live in other modules."""
-        if key not in self._once:
-            self._once[key] = make()
-        found: _T = self._once[key]
-        return found
+        """Return the result of ``make``, cached by key. For lookups defined in other modules."""
+        if key not in self._cache:
+            self._cache[key] = make()
+        result: _T = self._cache[key]
+        return result
 
     @cached_property
-    def _once(self) -> dict[object, Any]:
+    def _cache(self) -> dict[object, Any]:
         return {}
 
     @cached_property
@@ -124,46 +124,46 @@ class Case:
 
     @cached_property
     def topology(self) -> Topology:
-        """Who belongs to whom."""
+        """Ownership and selector relationships between the objects."""
         return Topology(self.evidence.objects)
 
     @cached_property
     def workloads(self) -> tuple[Workload, ...]:
-        """Every top controller and bare pod, the target's first; a workload without pods is one as well."""
+        """Every top-level controller and bare pod, the target's first. Includes workloads without pods."""
         tops: dict[str, Object] = {}
         for kind in (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.CRON_JOB, kinds.JOB, kinds.POD):
             for obj in self.evidence.of(kind):
                 top = self.topology.top(obj)
                 tops.setdefault(reference(top), top)
         for replica_set in self.evidence.of(kinds.REPLICA_SET):
-            if kinds.kind_of(*_type(top := self.topology.top(replica_set))) is None:
+            if kinds.kind_of(*_get_type(top := self.topology.top(replica_set))) is None:
                 tops.setdefault(reference(top), top)
         if not self.evidence.asked(kinds.DEPLOYMENT):
-            # Of a Deployment that was not read, the ReplicaSets in use stand for it, with or without pods.
-            used = (r for r in self.evidence.of(kinds.REPLICA_SET) if fields.integer(r, "spec", "replicas"))
-            tops |= {reference(top): top for top in map(self.topology.top, used)}
-        made = [self._workload(top) for top in tops.values()]
-        return tuple(sorted(made, key=lambda w: w.ref not in self.target_refs))
+            # If Deployments were not collected, their active ReplicaSets represent them.
+            active = (r for r in self.evidence.of(kinds.REPLICA_SET) if fields.integer(r, "spec", "replicas"))
+            tops |= {reference(top): top for top in map(self.topology.top, active)}
+        workloads = [self._build_workload(top) for top in tops.values()]
+        return tuple(sorted(workloads, key=lambda w: w.ref not in self.target_refs))
 
-    def _workload(self, top: Object) -> Workload:
-        """With only its own objects, so that judging all workloads is linear in the number of objects."""
-        own = {
+    def _build_workload(self, top: Object) -> Workload:
+        """Build a workload from only the objects that it owns, which keeps evaluating all workloads linear."""
+        owned = {
             kind.resource: self.topology.under(top, kind)
             for kind in (kinds.POD, kinds.REPLICA_SET, kinds.CONTROLLER_REVISION, kinds.JOB)
             if self.evidence.asked(kind)
         }
-        kind = kinds.kind_of(*_type(top)) or kinds.custom_kind(*_type(top))
-        if kind is not None and all(top is not o for o in own.get(kind.resource, ())):
-            own.setdefault(kind.resource, []).append(top)
-        members = tuple(own.get(kinds.POD.resource, ()))
-        return Workload(top, members, own, self.evidence, self.now, self.symptom_at, self.topology.made_by(top))
+        kind = kinds.kind_of(*_get_type(top)) or kinds.custom_kind(*_get_type(top))
+        if kind is not None and all(top is not o for o in owned.get(kind.resource, ())):
+            owned.setdefault(kind.resource, []).append(top)
+        members = tuple(owned.get(kinds.POD.resource, ()))
+        return Workload(top, members, owned, self.evidence, self.now, self.symptom_at, self.topology.made_by(top))
 
     @cached_property
     def _by_pod(self) -> dict[str, Workload]:
         return {reference(p): w for w in self.workloads for p in w.pods}
 
     def workload_of(self, obj: Object) -> Workload | None:
-        """The workload that a pod or an owned controller belongs to."""
+        """Return the workload that a pod or an owned controller belongs to."""
         if fields.text(obj, "kind") == "Pod":
             return self._by_pod.get(reference(obj))
         return self.by_ref.get(reference(self.topology.top(obj)))
@@ -175,63 +175,63 @@ class Case:
 
     @cached_property
     def target_refs(self) -> frozenset[str]:
-        """The target, everything above it, and its pods; a Service stands for the workloads behind it."""
+        """References of the target, its owners and its pods. For a Service, its backend workloads replace the pods."""
         if self.target is None:
             return frozenset({str(self.evidence.target)}) if self.evidence.target is not None else frozenset()
-        found = {reference(o) for o in self.topology.chain(self.target)}
+        refs = {reference(o) for o in self.topology.chain(self.target)}
         kind = fields.text(self.target, "kind")
         if kind == "Service":
-            found |= {reference(self.topology.top(p)) for p in self.target_pods}
+            refs |= {reference(self.topology.top(p)) for p in self.target_pods}
         elif kind not in ("Node", "PersistentVolumeClaim"):
-            found |= {reference(p) for p in self.target_pods}
-        return frozenset(found)
+            refs |= {reference(p) for p in self.target_pods}
+        return frozenset(refs)
 
     def asked_about(self, ref: str, namespace: str | None) -> bool:
-        """Whether it belongs to the target or, without one, to the namespace that was asked about."""
+        """Return True if the object belongs to the target or, without a target, to the diagnosed namespace."""
         if self.target_refs:
             return ref in self.target_refs
         return self.evidence.namespace in (None, namespace)
 
     def is_target(self, obj: Object) -> bool:
-        """Whether it is the very object that was asked about."""
+        """Return True if the object is the target itself."""
         return self.target is not None and reference(self.target) == reference(obj)
 
     @cached_property
     def target_pods(self) -> tuple[Object, ...]:
-        """The pods that the target stands for."""
+        """The pods that belong to the target."""
         return tuple(self.topology.pods_of(self.target)) if self.target is not None else ()
 
     @cached_property
     def near_refs(self) -> frozenset[str]:
-        """What is attached to the target: Services, claims, HPAs and nodes of its pods, and their workloads.
+        """References of the target's pods and of their workloads, Services, PVCs, HPAs and nodes.
 
-        Nothing is to a node: its pods may have any trouble of their own.
+        Empty if the target is a node, because its pods may fail for unrelated reasons.
         """
-        found: set[str] = set()
+        refs: set[str] = set()
         if self.target is not None and fields.text(self.target, "kind") == "Node":
-            return frozenset(found)
+            return frozenset(refs)
         for pod in self.target_pods:
-            place, labels = fields.namespace(pod), fields.strings(pod, "metadata", "labels")
+            namespace, labels = fields.namespace(pod), fields.strings(pod, "metadata", "labels")
             if (workload := self.workload_of(pod)) is not None:
-                found.add(workload.ref)
+                refs.add(workload.ref)
             if node := fields.text(pod, "spec", "nodeName"):
-                found.add(f"Node/{node}")
-            selecting = (s for s in self.services(place) if selects(fields.strings(s, "spec", "selector"), labels))
-            found |= {reference(obj) for obj in (pod, *selecting)}
-            found |= {f"PersistentVolumeClaim/{place}/{claim}" for claim in claims_of(pod)}
+                refs.add(f"Node/{node}")
+            selecting = (s for s in self.services(namespace) if selects(fields.strings(s, "spec", "selector"), labels))
+            refs |= {reference(obj) for obj in (pod, *selecting)}
+            refs |= {f"PersistentVolumeClaim/{namespace}/{claim}" for claim in claims_of(pod)}
         for hpa in self.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
             scaled = self.topology.scale_target(hpa)
             if scaled is not None and reference(scaled) in self.target_refs:
-                found.add(reference(hpa))
-        return frozenset(found)
+                refs.add(reference(hpa))
+        return frozenset(refs)
 
     @cached_property
     def _events(self) -> dict[str, list[Object]]:
-        found = grouped(self.evidence.of(kinds.EVENT), _involved)
-        return {ref: sorted(events, key=event_time, reverse=True) for ref, events in found.items()}
+        by_object = grouped(self.evidence.of(kinds.EVENT), _get_involved_ref)
+        return {ref: sorted(events, key=event_time, reverse=True) for ref, events in by_object.items()}
 
     def events(self, obj: Object, *reasons: str) -> list[Object]:
-        """Fresh events about an object, newest first; of these reasons when any are given."""
+        """Return recent events about an object, newest first, optionally filtered by reason."""
         return [
             e
             for e in self._events.get(reference(obj), ())
@@ -239,7 +239,7 @@ class Case:
         ]
 
     def events_of(self, kind: str, namespace: str, *reasons: str) -> list[Object]:
-        """Fresh events of these reasons about any object of a kind in a namespace, whether or not it was read."""
+        """Return recent events with these reasons for a kind and namespace, even if the object was not collected."""
         return [
             e
             for ref, events in self._events.items()
@@ -249,40 +249,42 @@ class Case:
         ]
 
     def fresh(self, at: datetime | None) -> bool:
-        """Whether something happened recently enough to be a symptom; a missing time counts as recent."""
+        """Return True if the time is recent enough for a symptom. An unknown time is treated as recent."""
         return at is None or self.now - at <= FRESH
 
     def is_fresh(self, event: Object) -> bool:
-        """The same of an event."""
+        """Return True if the event is recent enough to be a symptom."""
         return self.fresh(fields.parse_moment(event_time(event)))
 
     def recovered(self, container: Container) -> bool:
-        """Whether a container has been ready for a while since its last end (longer than any back-off)."""
+        """Return True if the container is ready and has run for longer than any restart backoff."""
         started = fields.moment(container.status, "state", "running", "startedAt")
         return container.ready and started is not None and self.now - started >= RECOVERED
 
     def logs(self, pod: Object, container: str | None = None) -> Iterator[Log]:
-        """Logs of a pod; the previous container first, which holds the last words."""
-        place = fields.namespace(pod), fields.name(pod)
-        found = [log for log in self._logs.get(place, ()) if container is None or log.container == container]
-        return iter(sorted(found, key=lambda log: not log.previous))
+        """Return a pod's logs. The previous container's log comes first because it shows why it exited."""
+        key = fields.namespace(pod), fields.name(pod)
+        matching = [log for log in self._logs.get(key, ()) if container is None or log.container == container]
+        return iter(sorted(matching, key=lambda log: not log.previous))
 
     def listen_to(self, workload: Workload) -> Iterator[Listened]:
-        """What each log of its living pods says."""
+        """Yield the parsed log of each container in the workload's active pods."""
         return (self.listen(log) for pod in workload.living for log in self.logs(pod))
 
     def listen(self, log: Log) -> Listened:
-        """What one of the logs says."""
-        return self.once(("listened", id(log)), lambda: Listened(log, self._over_before(log), self._passed(log)))
+        """Return the parsed form of a log, cached."""
+        return self.once(
+            ("listened", id(log)), lambda: Listened(log, self._get_stale_cutoff(log), self._get_recovery_cutoff(log))
+        )
 
-    def _over_before(self, log: Log) -> datetime | None:
+    def _get_stale_cutoff(self, log: Log) -> datetime | None:
         pod = self.find(kinds.POD, log.namespace, log.pod)
         return None if pod is None or self.unwell(pod) else self.now - STALE
 
-    def _passed(self, log: Log) -> datetime | None:
-        """What a pod that is well said before this is the trace of another outage: it has served without errors since.
+    def _get_recovery_cutoff(self, log: Log) -> datetime | None:
+        """Return the time before which a healthy pod's errors belong to an earlier, resolved outage.
 
-        Not what it said since the symptom began.
+        Applies only if metrics show error-free requests since then. It is never later than the start of the symptom.
         """
         pod = self.find(kinds.POD, log.namespace, log.pod)
         workload = self.workload_of(pod) if pod is not None and not self.unwell(pod) else None
@@ -295,57 +297,57 @@ class Case:
         return grouped(self.evidence.logs, lambda log: (log.namespace, log.pod))
 
     def object_of(self, ref: TargetRef | None) -> Object | None:
-        """What a reference is to, if it was read."""
+        """Return the referenced object, or None if it was not collected."""
         kind = kinds.kind_of(ref.api_version, ref.kind) if ref is not None else None
         return self.find(kind, ref.namespace or "", ref.name) if ref is not None and kind is not None else None
 
     def find(self, kind: Kind, namespace: str, name: str) -> Object | None:
-        """One object by name."""
+        """Return an object by name, or None if it was not collected."""
         return self.topology.find(kind, namespace, name)
 
     @cached_property
     def complaints(self) -> dict[str, tuple[Complaint, ...]]:
-        """What the pods of each workload (by its reference) say about connections that failed."""
+        """The connection errors that each workload logged, by workload reference."""
         return {
             w.ref: tuple(
                 complaint
                 for pod in w.living
                 for log in self.logs(pod)
-                for complaint in self._complaints(log, well=not self.unwell(pod))
+                for complaint in self._find_connection_errors(log, healthy=not self.unwell(pod))
             )
             for w in self.workloads
         }
 
-    def _complaints(self, log: Log, *, well: bool) -> Iterator[Complaint]:
-        listened = self.listen(log)
-        trouble = listened.possible(TROUBLE)
-        places: list[int] = []
-        for remark in reversed(list(listened.holding(trouble.texts))):
-            if len(places) >= _COMPLAINTS or (well and listened.recency(remark.last) < OVER):
+    def _find_connection_errors(self, log: Log, *, healthy: bool) -> Iterator[Complaint]:
+        parsed = self.listen(log)
+        patterns = parsed.possible(TROUBLE)
+        indices: list[int] = []
+        for group in reversed(list(parsed.holding(patterns.texts))):
+            if len(indices) >= _MAX_ERRORS_PER_LOG or (healthy and parsed.recency(group.last) < OVER):
                 break
-            if trouble.match(remark.line) is not None and _about(listened, remark.last):
-                places += remark.places[-_OCCASIONS:]
-        for place in sorted(places):
-            line, at = log.lines[place], listened.recency(place)
-            yield from (Complaint(address, log, line, at) for address in _about(listened, place))
+            if patterns.match(group.line) is not None and _find_hosts(parsed, group.last):
+                indices += group.places[-_MAX_LINES_PER_PATTERN:]
+        for index in sorted(indices):
+            line, recency = log.lines[index], parsed.recency(index)
+            yield from (Complaint(address, log, line, recency) for address in _find_hosts(parsed, index))
 
     @cached_property
     def complaints_about(self) -> dict[str, list[tuple[Workload, Complaint]]]:
-        """By Service (its reference): one complaint of each workload that is not behind it, the latest."""
-        found: dict[str, dict[str, tuple[Workload, Complaint]]] = {}
+        """The latest connection error of each client workload, by Service reference."""
+        by_service: dict[str, dict[str, tuple[Workload, Complaint]]] = {}
         for workload in self.workloads:
             for complaint in self.complaints[workload.ref]:
                 service = self.service_at(complaint.address, workload.namespace)
                 if service is not None and not self.is_behind(workload, service):
-                    found.setdefault(reference(service), {})[workload.ref] = (workload, complaint)
-        return {service: list(said.values()) for service, said in found.items()}
+                    by_service.setdefault(reference(service), {})[workload.ref] = (workload, complaint)
+        return {service: list(by_client.values()) for service, by_client in by_service.items()}
 
     def is_behind(self, workload: Workload, service: Object) -> bool:
-        """Whether a Service leads to pods of the workload."""
+        """Return True if the Service selects pods of the workload."""
         return any(self.workload_of(pod) is workload for pod in self.topology.pods_of(service))
 
     def services(self, namespace: str) -> Sequence[Object]:
-        """The Services of a namespace."""
+        """Return the Services of a namespace."""
         return self._services.get(namespace, ())
 
     @cached_property
@@ -353,116 +355,116 @@ class Case:
         return grouped(self.evidence.of(kinds.SERVICE), fields.namespace)
 
     def service_at(self, address: Address, namespace: str) -> Object | None:
-        """The Service behind a host name, a cluster IP, or the IP of one of its pods, as seen from a namespace."""
+        """Resolve a host name, cluster IP or pod IP to a Service, as seen from a namespace."""
         if is_ip(address.host):
             return self._services_by_ip.get(address.host)
         labels = address.host.split(".")
         # SERVICE[.NAMESPACE[.svc...]], or a stateful pod's own name: POD.SERVICE[.NAMESPACE[.svc...]]
-        for at in (0, 1):
-            name, place, tail = (*labels[at : at + 3], "", "", "")[:3]
-            found = self.find(kinds.SERVICE, place or namespace, name) if tail in ("", "svc") else None
-            if found is not None:
-                return found
+        for offset in (0, 1):
+            name, host_namespace, tail = (*labels[offset : offset + 3], "", "", "")[:3]
+            service = self.find(kinds.SERVICE, host_namespace or namespace, name) if tail in ("", "svc") else None
+            if service is not None:
+                return service
         return None
 
     @cached_property
     def _services_by_ip(self) -> dict[str, Object]:
-        found: dict[str, Object] = {}
+        by_ip: dict[str, Object] = {}
         for service in self.evidence.of(kinds.SERVICE):
             for pod in self.topology.pods_of(service):
-                # On the node's network an address is everybody's there.
+                # All hostNetwork pods on a node share its IP.
                 if (ip := fields.text(pod, "status", "podIP")) and not fields.value(pod, "spec", "hostNetwork"):
-                    found.setdefault(ip, service)
+                    by_ip.setdefault(ip, service)
         for service in self.evidence.of(kinds.SERVICE):
             if ip := fields.text(service, "spec", "clusterIP"):
-                found[ip] = service
-        return found
+                by_ip[ip] = service
+        return by_ip
 
     @cached_property
     def sick(self) -> tuple[tuple[Workload, Object], ...]:
-        """Living pods that are not well now, or whose containers ended recently, with their workloads."""
+        """Active pods that are unhealthy or crashed recently, with their workloads."""
         return tuple((w, p) for w in self.workloads for p in w.living if self.unwell(p))
 
     def sick_of(self, workload: Workload) -> list[Object]:
-        """The living pods of a workload that are not well."""
+        """Return the workload's active pods that are unhealthy."""
         return [p for p in workload.living if self.unwell(p)]
 
     def unwell(self, pod: Object) -> bool:
-        """Whether the pod is in trouble now, or one of its containers crashed recently."""
-        return self.once(("unwell", reference(pod)), lambda: self._unwell(pod))
+        """Return True if the pod is unhealthy, or one of its containers crashed recently."""
+        return self.once(("unwell", reference(pod)), lambda: self._is_unhealthy(pod))
 
-    def _unwell(self, pod: Object) -> bool:
+    def _is_unhealthy(self, pod: Object) -> bool:
         if pods.keeps_room(pod):
             return False
         if pods.troubles(pod) or pods.phase(pod) in ("Pending", "Failed"):
             return True
         if any(c.restarts >= _AGAIN and not self.recovered(c) for c in pods.containers(pod)):
-            return True  # who ends in order when a probe has him ended has the exit code 0
-        return any(crashed_at is None or self.fresh(crashed_at) for crashed_at in _crashes(pod))
+            return True  # a graceful shutdown after a failed probe exits with code 0
+        return any(crashed_at is None or self.fresh(crashed_at) for crashed_at in _iter_crash_times(pod))
 
 
 _AGAIN = 3
 
 
-def _type(obj: Object) -> tuple[str, str]:
+def _get_type(obj: Object) -> tuple[str, str]:
     return fields.text(obj, "apiVersion"), fields.text(obj, "kind")
 
 
-def _involved(event: Object) -> str:
-    """The reference of the object that an event is about."""
-    kind, place, name = (fields.text(event, "involvedObject", part) for part in ("kind", "namespace", "name"))
-    known = kinds.kind_named(kind)
-    return "/".join(filter(None, (kind, place if known is None or known.namespaced else "", name)))
+def _get_involved_ref(event: Object) -> str:
+    """Return the reference of the event's involved object."""
+    kind, namespace, name = (fields.text(event, "involvedObject", part) for part in ("kind", "namespace", "name"))
+    known_kind = kinds.kind_named(kind)
+    return "/".join(filter(None, (kind, namespace if known_kind is None or known_kind.namespaced else "", name)))
 
 
-def _about(listened: Listened, place: int) -> Sequence[Address]:
-    """The hosts that a line names; an exception that names none is about those of the message above it.
+def _find_hosts(parsed: Listened, index: int) -> Sequence[Address]:
+    """Return the hosts in a log line. An exception without any uses the host names in the message above it.
 
-    Addresses there are as often those of who asked.
+    IP addresses in that message are ignored because they often belong to the client.
     """
-    named = hosts(listened.log.lines[place])
-    return named or [address for address in hosts(listened.heading(place)) if not is_ip(address.host)]
+    addresses = hosts(parsed.log.lines[index])
+    return addresses or [address for address in hosts(parsed.heading(index)) if not is_ip(address.host)]
 
 
-def _crashes(pod: Object) -> Iterator[datetime | None]:
+def _iter_crash_times(pod: Object) -> Iterator[datetime | None]:
     for container in pods.containers(pod):
-        ended = fields.mapping(container.status, "lastState", "terminated")
-        if ended and container.restarts and fields.integer(ended, "exitCode") != 0:
-            yield fields.moment(ended, "finishedAt")
+        terminated = fields.mapping(container.status, "lastState", "terminated")
+        if terminated and container.restarts and fields.integer(terminated, "exitCode") != 0:
+            yield fields.moment(terminated, "finishedAt")
 
 
 def claim_of(pod: Object, volume: str) -> str:
-    """The claim that a volume of a pod is, or the empty string."""
-    named = (v for v in fields.items(pod, "spec", "volumes") if fields.text(v, "name") == volume)
-    return fields.text(next(named, None), "persistentVolumeClaim", "claimName")
+    """Return the name of the PVC behind a pod's volume, or an empty string."""
+    matching = (v for v in fields.items(pod, "spec", "volumes") if fields.text(v, "name") == volume)
+    return fields.text(next(matching, None), "persistentVolumeClaim", "claimName")
 
 
 def probe_kills(case: Case, pod: Object, container: str) -> list[Object]:
-    """Fresh events by which the kubelet ended a container because of its liveness or startup probe.
+    """Return recent events in which the kubelet killed a container for failing its liveness or startup probe.
 
-    None where it ended by itself since: sooner than its probes could have failed.
+    Empty if the container has since exited by itself, before its probes could have failed.
     """
     if ended_sooner(pod, container):
         return []
-    wanted = (f"Container {container} failed liveness probe", f"Container {container} failed startup probe")
-    before = f"://{container}:Container failed "  # the kubelet until 1.15, of Docker
-    told = ((event, fields.text(event, "message")) for event in case.events(pod, "Killing"))
-    return [event for event, message in told if message.startswith(wanted) or before in message]
+    prefixes = (f"Container {container} failed liveness probe", f"Container {container} failed startup probe")
+    legacy_marker = f"://{container}:Container failed "  # the format of kubelet 1.15 and older, with Docker
+    events = ((event, fields.text(event, "message")) for event in case.events(pod, "Killing"))
+    return [event for event, message in events if message.startswith(prefixes) or legacy_marker in message]
 
 
 def ended_sooner(pod: Object, name: str) -> bool:
-    """Whether a container ended last before its liveness or startup probe could have failed."""
+    """Return True if the container last exited before its liveness or startup probe could have failed."""
     container = pods.container(pod, name)
-    _, ended = (container.termination() if container is not None else None) or ("", {})
-    since, until = fields.moment(ended, "startedAt"), fields.moment(ended, "finishedAt")
+    _, terminated = (container.termination() if container is not None else None) or ("", {})
+    since, until = fields.moment(terminated, "startedAt"), fields.moment(terminated, "finishedAt")
     if container is None or since is None or until is None:
         return False
     probes = (fields.mapping(container.spec, probe) for probe in ("livenessProbe", "startupProbe"))
-    return until - since < min(map(_earliest, filter(None, probes)), default=timedelta(0))
+    return until - since < min(map(_get_min_time_to_kill, filter(None, probes)), default=timedelta(0))
 
 
-def _earliest(probe: Object) -> timedelta:
-    """After the start: when the kubelet can end a container for it."""
-    again = max(0, (fields.integer(probe, "failureThreshold") or 3) - 1)
-    between = again * (fields.integer(probe, "periodSeconds") or 10)
-    return timedelta(seconds=(fields.integer(probe, "initialDelaySeconds") or 0) + between)
+def _get_min_time_to_kill(probe: Object) -> timedelta:
+    """Return the earliest time after container start at which the probe can trigger a kill."""
+    retries = max(0, (fields.integer(probe, "failureThreshold") or 3) - 1)
+    retry_seconds = retries * (fields.integer(probe, "periodSeconds") or 10)
+    return timedelta(seconds=(fields.integer(probe, "initialDelaySeconds") or 0) + retry_seconds)

@@ -1,7 +1,7 @@
-"""Whether a cause is certain by what speaks for and against it: then nobody needs to look at everything else.
+"""Confirm a cause from a subset of the evidence, so that a voter can skip the full diagnosis.
 
-In the end no finding has more than ``MOST`` points. One about the target that has ``SURE`` of them is as good as the
-first, whatever else is wrong, unless something explains it; and by the records of causes it is known what could.
+Confidence is capped. A finding about the target that is within the tie margin of the cap ranks with the best, unless
+another finding explains it. The cause records list which causes could.
 """
 
 from __future__ import annotations
@@ -24,8 +24,8 @@ from incident_commander.evidence.owners import custom_owner
 from incident_commander.evidence.webhooks import places
 
 SURE = MOST - EQUAL
-"""Points of confidence."""
-_ALWAYS = (
+"""The minimum confidence that ties with any other finding."""
+_BASE_KINDS = (
     kinds.POD,
     kinds.REPLICA_SET,
     kinds.DEPLOYMENT,
@@ -40,37 +40,37 @@ _ALWAYS = (
     kinds.EVENT,
     kinds.NODE,
 )
-"""What every analyser may look at: workloads, who they belong to, what they are told, where they run."""
+"""Kinds that any analyser may read: workloads, their owners, configuration and nodes."""
 
 
 @cache
 def concerned(cause: Cause) -> tuple[str, ...]:
-    """The analysers that may find a cause, or what explains it, or that there is no target any more."""
+    """Return the analysers that can find the cause, a cause that explains it, or a deleted target."""
     causes = {cause, Cause.TARGET_GONE} | explainers(cause)
     return tuple(name for name, analyser in ALL.items() if analyser.QUESTION.causes & causes)
 
 
 @cache
 def needed(cause: Cause, *, logs: bool = False) -> Collection[Kind]:
-    """The kinds that tell whether it is certain; none where only everything tells, as for what is measured.
+    """Return the kinds needed to confirm the cause, or nothing if it needs a full diagnosis (metrics, for example).
 
-    ``logs``: who asks reads logs, and must where one could tell of what explains it.
+    Set ``logs`` if the caller may read logs. It then needs a full diagnosis whenever a log could reveal a deeper cause.
     """
     needs = [ALL[name].QUESTION.needs for name in concerned(cause)]
-    elsewhere = any(need.measures or need.queries or (logs and need.logs) for need in needs)
-    if cause is Cause.UNKNOWN or cause.record.inferred or elsewhere:
+    needs_more = any(need.measures or need.queries or (logs and need.logs) for need in needs)
+    if cause is Cause.UNKNOWN or cause.record.inferred or needs_more:
         return ()
-    return frozenset((*_ALWAYS, *(kind for need in needs for kind in need.kinds)))
+    return frozenset((*_BASE_KINDS, *(kind for need in needs for kind in need.kinds)))
 
 
 def certain(evidence: Evidence, incident: Incident | None, now: datetime, cause: Cause) -> list[Hypothesis]:
-    """Hypotheses of that cause that a whole diagnosis would have among its best; each about an object of its own.
+    """Return the hypotheses of this cause that a full diagnosis would rank among its best, one per object.
 
-    Pure. None is no answer: then everything has to be looked at.
+    Pure. An empty list is inconclusive: run the full diagnosis.
     """
-    made = any(custom_owner(obj) for found in evidence.objects.values() for obj in found)
-    if not needed(cause) or made or places(evidence.of(kinds.EVENT), evidence.namespace or ""):
-        return []  # who made it, or who admits it and runs elsewhere, may have a say, and was not read
+    has_custom_owner = any(custom_owner(obj) for objects in evidence.objects.values() for obj in objects)
+    if not needed(cause) or has_custom_owner or places(evidence.of(kinds.EVENT), evidence.namespace or ""):
+        return []  # an owning custom resource or a webhook in another namespace may matter, but was not read
     case = case_of(evidence, incident, now)
     findings = ranked_of(case, found_by(concerned(cause), case))
     if cause is not Cause.TARGET_GONE and any(finding.cause is Cause.TARGET_GONE for finding in findings):

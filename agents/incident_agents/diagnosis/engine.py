@@ -1,4 +1,4 @@
-"""From evidence to a diagnosis: every analyser, then the ranking, then what is honest to say."""
+"""The diagnosis pipeline: run every analyser, rank the findings, and derive the verdict."""
 
 from __future__ import annotations
 
@@ -43,10 +43,10 @@ _MAX_HYPOTHESES, _MAX_CITATIONS, _MAX_GAPS = 8, 12, 16
 
 @dataclass(frozen=True, slots=True)
 class Workup:
-    """A diagnosis with what a report tells besides.
+    """A diagnosis with the intermediate results that a report needs.
 
-    ``found`` has the findings of each analyser, by its question's name, before ranking. ``effects`` has for each
-    hypothesis of the diagnosis the places of those among them that it explains, at any distance.
+    ``found`` holds the unranked findings by analyser name. ``effects`` holds, for each hypothesis, the indices of the
+    hypotheses that it explains directly or transitively.
     """
 
     case: Case
@@ -59,11 +59,12 @@ class Workup:
 
 
 def diagnose(evidence: Evidence, incident: Incident | None, now: datetime) -> Diagnosis:
-    """Ranked hypotheses, the best first; ``Unknown`` is one of them when none is confident, and first when all is well.
+    """Return ranked hypotheses, best first.
 
-    ``incident`` None: nobody called; the alerts of the evidence stand for those of an Incident.
+    ``Unknown`` is included if no hypothesis is confident, and comes first if everything is healthy. Without an
+    Incident, the alerts in the evidence are used.
 
-    Pure. Never raises for what stands in the evidence, whatever its shape.
+    Pure. Malformed evidence never raises.
     """
     workup = work_up(evidence, incident, now)
     # Cached lookups refer back to the case. The cycle would retain the evidence until a full garbage collection,
@@ -73,22 +74,26 @@ def diagnose(evidence: Evidence, incident: Incident | None, now: datetime) -> Di
 
 
 def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Workup:
-    """The same, with the verdict and how it came about."""
+    """Diagnose the evidence, and also return the verdict and intermediate results."""
     case = case_of(evidence, incident, now)
-    found = found_by(ALL, case)
-    ranked = ranked_of(case, found)
+    by_analyser = found_by(ALL, case)
+    ranked = ranked_of(case, by_analyser)
     verdict, unknown = Verdict.CAUSE_FOUND, []
     if not any(f.confidence >= BAR for f in ranked):
-        verdict, said = without_cause(case, health(case))
+        verdict, message = without_cause(case, health(case))
         if verdict is Verdict.HEALTHY:
             ranked = [f for f in ranked if f.confidence > ELSEWHERE]
-        unknown = [_unknown(case, verdict, said, bool(ranked))]
-    best = followed(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
-    kept = [with_outside(with_migration(case, add_config_reaction(case, completed(case, finding)))) for finding in best]
-    hypotheses: list[tuple[Hypothesis, Finding | None]] = [
-        (add_onset(case, hypothesis_of(f), f.depends_on), f) for f in kept
+        unknown = [_build_unknown_hypothesis(case, verdict, message, bool(ranked))]
+    top = followed(case, ranked)[: _MAX_HYPOTHESES - len(unknown)]
+    enriched = [
+        with_outside(with_migration(case, add_config_reaction(case, completed(case, finding)))) for finding in top
     ]
-    hypotheses += [(one if verdict is Verdict.HEALTHY else add_onset(case, one), None) for one in unknown]
+    hypotheses: list[tuple[Hypothesis, Finding | None]] = [
+        (add_onset(case, hypothesis_of(f), f.depends_on), f) for f in enriched
+    ]
+    hypotheses += [
+        (fallback if verdict is Verdict.HEALTHY else add_onset(case, fallback), None) for fallback in unknown
+    ]
     hypotheses.sort(key=lambda pair: (verdict is Verdict.HEALTHY and pair[1] is not None, -pair[0].confidence))
     findings = [finding for _, finding in hypotheses]
     gaps = [citing.spoken(shortened(gap), 1000) for gap in evidence.gaps[:_MAX_GAPS]]
@@ -99,37 +104,41 @@ def work_up(evidence: Evidence, incident: Incident | None, now: datetime) -> Wor
         healthy=healthy,
         explained=True if healthy and all_explained(case) else None,
     )
-    return Workup(case, found, verdict, diagnosis, [_explained(f, findings) for f in findings], findings)
+    return Workup(
+        case, by_analyser, verdict, diagnosis, [_find_effect_indices(f, findings) for f in findings], findings
+    )
 
 
-def _explained(cause: Finding | None, findings: Sequence[Finding | None]) -> frozenset[int]:
+def _find_effect_indices(cause: Finding | None, findings: Sequence[Finding | None]) -> frozenset[int]:
     return frozenset(n for n, f in enumerate(findings) if cause and f and cause.key in f.explained_by)
 
 
 def case_of(evidence: Evidence, incident: Incident | None, now: datetime) -> Case:
-    """The evidence as analysers get it."""
+    """Build the Case for the analysers, dropping malformed objects."""
     readable = {resource: tuple(o for o in objects if sound(o)) for resource, objects in evidence.objects.items()}
     return Case(replace(evidence, objects=readable), incident, now, answering)
 
 
 def found_by(analysers: Iterable[str], case: Case) -> dict[str, list[Finding]]:
-    """What the analysers of these names find."""
-    return {name: [replace(one.shown(), analyser=name) for one in ALL[name].analyse(case)] for name in analysers}
+    """Run the named analysers and return their findings by analyser name."""
+    return {
+        name: [replace(finding.shown(), analyser=name) for finding in ALL[name].analyse(case)] for name in analysers
+    }
 
 
 def ranked_of(case: Case, found: Mapping[str, Sequence[Finding]]) -> list[Finding]:
-    """What analysers found, by their names, with its final confidence, the best first."""
-    findings = linked(case, [f for of_one in found.values() for f in of_one])
-    known = calls(case) if len(findings) > 1 else {}
-    callers = {ref: above(known, ref) for ref in {ref for f in findings for ref in f.about} & known.keys()}
-    near = case.near_refs
+    """Link and rank the analysers' findings. Return them with their final confidence, best first."""
+    findings = linked(case, [f for group in found.values() for f in group])
+    call_graph = calls(case) if len(findings) > 1 else {}
+    callers = {ref: above(call_graph, ref) for ref in {ref for f in findings for ref in f.about} & call_graph.keys()}
+    related = case.near_refs
     if findings and case.target is not None:
-        near = near.union(called_in_vain(case), suspected(case))
-    return rank(findings, case.target_refs, near, callers)
+        related = related.union(called_in_vain(case), suspected(case))
+    return rank(findings, case.target_refs, related, callers)
 
 
 def hypothesis_of(finding: Finding) -> Hypothesis:
-    """A finding as it is stated."""
+    """Convert a finding to a redacted, size-limited hypothesis."""
     citations = list(dict.fromkeys(finding.evidence))
     return Hypothesis(
         cause=finding.cause,
@@ -142,56 +151,62 @@ def hypothesis_of(finding: Finding) -> Hypothesis:
     )
 
 
-def _unknown(case: Case, verdict: Verdict, said: str, suspicions: bool) -> Hypothesis:
+def _build_unknown_hypothesis(case: Case, verdict: Verdict, message: str, has_weak_findings: bool) -> Hypothesis:
     target = case.evidence.target
-    well = "healthy: " if verdict is Verdict.HEALTHY else ""
-    subject = f"{target}: {well}" if target is not None else ""
-    tail = "; the other hypotheses are suspicions" if suspicions else ""
-    begin = first_failing(case) if verdict is Verdict.UNKNOWN else None
-    stands = lead(case) if verdict is not Verdict.HEALTHY else None
-    said = f"{said}; {stands.said}" if stands is not None else said
-    where = f"; failures begin at {begin[0].ref}, where {begin[1].share:.0%} of what is logged are" if begin else ""
-    failing = begin or (fails_most(case) if verdict is Verdict.UNKNOWN else None)
+    prefix = "healthy: " if verdict is Verdict.HEALTHY else ""
+    subject = f"{target}: {prefix}" if target is not None else ""
+    tail = "; the other hypotheses have low confidence" if has_weak_findings else ""
+    origin = first_failing(case) if verdict is Verdict.UNKNOWN else None
+    best_lead = lead(case) if verdict is not Verdict.HEALTHY else None
+    message = f"{message}; {best_lead.said}" if best_lead is not None else message
+    origin_note = (
+        f"; failures begin at {origin[0].ref}, where {origin[1].share:.0%} of log records are errors" if origin else ""
+    )
+    failing = origin or (fails_most(case) if verdict is Verdict.UNKNOWN else None)
     evidence = [citing.of_alert(alert) for alert, _ in alerted(case)[:3]]
-    evidence += _loudest(case) if failing is None or target is not None else []
-    refused = refusing(case) if verdict is Verdict.UNKNOWN and begin is None else None
+    evidence += _collect_clues(case) if failing is None or target is not None else []
+    refused = refusing(case) if verdict is Verdict.UNKNOWN and origin is None else None
     if refused is not None:
         evidence = [*refused.said, *evidence]
-    if stands is not None:
-        evidence = [stands.complaint.cited, *evidence]
-    elsewhere = stands.complaint.about if stands is not None else refused.by if refused is not None else None
+    if best_lead is not None:
+        evidence = [best_lead.complaint.cited, *evidence]
+    suspect = best_lead.complaint.about if best_lead is not None else refused.by if refused is not None else None
     return Hypothesis(
         cause=Cause.UNKNOWN,
-        object=target or (begin[0].target if begin is not None and stands is None else elsewhere),
+        object=target or (origin[0].target if origin is not None and best_lead is None else suspect),
         confidence=CONFIDENCE[verdict],
-        summary=citing.spoken(f"{subject}{said}{where}{tail}", 1024),
+        summary=citing.spoken(f"{subject}{message}{origin_note}{tail}", 1024),
         evidence=list(dict.fromkeys([*(failing[1].said if failing else ()), *evidence]))[:_MAX_CITATIONS],
-        facts={"remedy": citing.spoken(stands.remedy, 256)} if stands is not None else {},
+        facts={"remedy": citing.spoken(best_lead.remedy, 256)} if best_lead is not None else {},
     )
 
 
-def _is_trouble(condition: Object) -> bool:
-    """Whether a condition is true when something is wrong; most are true when all is well."""
+def _is_negative_condition(condition: Object) -> bool:
+    """Return True if the condition type indicates a problem when its status is True."""
     return fields.text(condition, "type").endswith(("Pressure", "Failure", "Unavailable", "Target", "Limited"))
 
 
-def _loudest(case: Case) -> list[Citation]:
-    """What is not right of the target's conditions, and the newest warnings: where a person would go on.
+def _collect_clues(case: Case) -> list[Citation]:
+    """Cite the target's abnormal conditions and the newest Warning events as starting points.
 
-    Those about nodes come last: there are some whenever a node starts.
+    Node events come last because every node start produces some.
     """
-    found: list[Citation] = []
+    citations: list[Citation] = []
     if case.target is not None:
         conditions = fields.items(case.target, "status", "conditions")
-        odd = [n for n, one in enumerate(conditions) if (fields.text(one, "status") == "True") is _is_trouble(one)]
-        found += [citing.of_object(case.target, f"status.conditions[{n}].status") for n in odd[:3]]
+        abnormal = [
+            n
+            for n, condition in enumerate(conditions)
+            if (fields.text(condition, "status") == "True") is _is_negative_condition(condition)
+        ]
+        citations += [citing.of_object(case.target, f"status.conditions[{n}].status") for n in abnormal[:3]]
     recent = [e for e in case.evidence.of(kinds.EVENT) if e.get("type") == "Warning" and case.is_fresh(e)]
     newest = sorted(recent, key=event_time, reverse=True)
     for event in sorted(newest, key=lambda e: fields.text(e, "involvedObject", "kind") == "Node"):
-        about = fields.mapping(event, "involvedObject")
-        ref = "/".join(p for p in (fields.text(about, k) for k in ("kind", "namespace", "name")) if p)
+        involved = fields.mapping(event, "involvedObject")
+        ref = "/".join(p for p in (fields.text(involved, k) for k in ("kind", "namespace", "name")) if p)
         if not case.target_refs or ref in case.target_refs:
-            found.append(citing.of_event(event))
-        if len(found) >= 6:
+            citations.append(citing.of_event(event))
+        if len(citations) >= 6:
             break
-    return found or loudest(case)
+    return citations or loudest(case)

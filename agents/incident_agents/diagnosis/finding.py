@@ -1,4 +1,4 @@
-"""What an analyser looks for and needs for that, and what it says: one possible cause, seen from one angle."""
+"""The analyser interface: the evidence that an analyser needs and the findings that it returns."""
 
 from __future__ import annotations
 
@@ -27,17 +27,18 @@ from incident_commander.ports import Object
 Key = tuple[Cause, str, str]
 
 LONGEST = 256
-"""Characters of a fact."""
-_SUMMARY = 800
-"""Those of a summary, to which reasons and effects are added. Its end is kept: there stands the innermost error."""
+"""The maximum length of a fact, in characters."""
+_MAX_SUMMARY_LENGTH = 800
+"""Leaves space for the cause chain. Truncation keeps the end, which has the innermost error."""
 
 
 @dataclass(frozen=True, slots=True)
 class Needs:
-    """``kinds``: besides pods. ``events``: it finds less without them.
+    """The evidence that an analyser needs.
 
-    ``measures``: any of them must be measured of a workload or a node, or ``each``; ``queries``: any of them must have
-    been answered with data.
+    ``kinds`` are needed in addition to pods. ``events`` means that it finds less without events. At least one of
+    ``measures`` (all, if ``each`` is set) must exist for a workload or node. At least one of ``queries`` must have
+    returned data.
     """
 
     kinds: tuple[Kind, ...] = ()
@@ -50,9 +51,9 @@ class Needs:
 
 @dataclass(frozen=True, slots=True)
 class Question:
-    """``topic``: what analysers of the same trouble share. ``causes``: those that it may find.
+    """An analyser's metadata: a ``topic`` shared with related analysers, and the ``causes`` that it can find.
 
-    The question in words is the first line of the analyser's documentation.
+    Reports describe the analyser with the first line of its module docstring.
     """
 
     topic: str
@@ -64,9 +65,9 @@ class Question:
 class Finding:
     """A candidate hypothesis before ranking.
 
-    ``confidence`` is 0-100, as if nothing else were wrong. ``about`` names the objects (``Kind/namespace/name``)
-    whose trouble this is: pods, their controllers, Services, nodes, claims. ``depends_on`` names what a finding
-    itself points to as its reason: the dependency's Service and workload, the node, the claim.
+    ``confidence`` is 0-100 and ignores other findings. ``about`` lists the affected objects as ``Kind/namespace/name``.
+    ``depends_on`` lists the objects to which the finding attributes the failure, such as a dependency's Service and
+    workload, a node or a PVC.
     """
 
     cause: Cause
@@ -78,33 +79,33 @@ class Finding:
     about: frozenset[str] = frozenset()
     depends_on: frozenset[str] = frozenset()
     blames: frozenset[str] = frozenset()
-    """Objects of other findings that its own words name, or that owe it something: ``Kind/namespace/name``."""
+    """Objects of other findings that this one mentions or waits for, as ``Kind/namespace/name``."""
     settled: bool = False
-    """Its program has said why it ends, and that is nobody else's trouble."""
+    """The application logged why it exits, and the reason is local to it."""
     coincides: bool = False
-    """Nothing but the time speaks for it: it explains nothing."""
+    """Only timing supports the finding, so it cannot explain other findings."""
     takes_back: bool = False
-    """Its ``remedy`` leads back to what ran before."""
+    """The ``remedy`` fact recommends a rollback."""
     reasons: tuple[str, ...] = ()
-    """After ranking: how the confidence came about, in words."""
+    """Set by ranking: the steps that led to the final confidence."""
     explained_by: frozenset[Key] = frozenset()
-    """After ranking: the findings that explain it, at any distance."""
+    """Set by ranking: the findings that explain this one, directly or transitively."""
 
     analyser: str = ""
-    """Name of the question that it answers."""
+    """The name of the analyser that produced the finding."""
     reason_is_guess: bool = False
     """The underlying reason in the summary is inferred from timing alone, so reports name no object to change."""
     quote: str = ""
     """The application's error message, if the summary does not quote it directly after its first colon."""
 
     def shown(self) -> Finding:
-        """With the words of others as they may stand in it: in one line, and not endless."""
+        """Return a copy with the summary and each fact reduced to one line of bounded length."""
         facts = {name: truncate_fact(value) for name, value in self.facts.items()}
-        return replace(self, summary=shortened(clean_line(self.summary), _SUMMARY), facts=facts)
+        return replace(self, summary=shortened(clean_line(self.summary), _MAX_SUMMARY_LENGTH), facts=facts)
 
     @property
     def key(self) -> Key:
-        """What tells it apart from other findings of a diagnosis."""
+        """The identity of the finding within a diagnosis."""
         return self.cause, str(self.object), self.facts.get("dependency", "")
 
 
@@ -115,7 +116,7 @@ class Analyser(Protocol):
     QUESTION: Question
 
     def analyse(self, case: Case, /) -> Iterable[Finding]:
-        """What there is to say to the question."""
+        """Return the analyser's findings for the case."""
         ...
 
 
@@ -136,13 +137,13 @@ def of_object(
     facts: Mapping[str, str],
     about: Iterable[Object | Workload | str | None] = (),
 ) -> Finding:
-    """A finding about one object. ``about``: whose trouble it is besides."""
-    return Finding(cause, target_of(obj), confidence, summary, tuple(evidence), facts, _references((obj, *about)))
+    """Build a finding about one object. ``about`` lists other affected objects."""
+    return Finding(cause, target_of(obj), confidence, summary, tuple(evidence), facts, _to_references((obj, *about)))
 
 
-def _references(things: Iterable[Object | Workload | str | None]) -> frozenset[str]:
-    known = (thing for thing in things if thing is not None)
-    return frozenset(t if isinstance(t, str) else t.ref if isinstance(t, Workload) else reference(t) for t in known)
+def _to_references(items: Iterable[Object | Workload | str | None]) -> frozenset[str]:
+    present = (item for item in items if item is not None)
+    return frozenset(t if isinstance(t, str) else t.ref if isinstance(t, Workload) else reference(t) for t in present)
 
 
 def of_workload(
@@ -158,46 +159,52 @@ def of_workload(
     about: Iterable[Object | Workload | str | None] = (),
     depends_on: Iterable[Object | Workload | str | None] = (),
 ) -> Finding:
-    """A finding about some pods of a workload; what is to be acted on is the top controller.
+    """Build a finding about pods of a workload. Its object is the top-level controller or owning custom resource.
 
-    ``about``: whose trouble it is besides.
+    ``about`` lists other affected objects.
     """
-    more = {name: value for name, value in (facts or {}).items() if value}
-    if (before := workload.before(cause)) is not None:
-        more["servedRevision"] = str(before.number)
+    extra_facts = {name: value for name, value in (facts or {}).items() if value}
+    if (good_revision := workload.before(cause)) is not None:
+        extra_facts["servedRevision"] = str(good_revision.number)
     if (edit := edited(workload)) is not None:
-        more |= {
+        extra_facts |= {
             "changedConfigMap": fields.name(edit.config_map),
             "configReadAtStart": str(needs_start(workload, edit)).lower(),
         }
     else:
-        more |= describe_helm_upgrade(workload)
+        extra_facts |= describe_helm_upgrade(workload)
     if source := outdated(workload):
-        more["changedSinceStart"] = source
-    maker, remedy = workload.maker, {}
-    released = workload.recent_rollout and bool(cause.record.brought_by)
-    if maker is not None:
-        helps = take_back(maker) if released else handover(maker, cause)
-        told = {"remedy": Remedy(helps, target=reference(maker)), "avoid": avoided(maker, workload.object)}
-        remedy = {name: value for name, value in told.items() if value and name in KNOWN[cause]}
-        if maker is not workload.object:
-            summary = f"{summary}; {workload.ref} is made from {reference(maker)}"
+        extra_facts["changedSinceStart"] = source
+    owner, remedy = workload.maker, {}
+    caused_by_rollout = workload.recent_rollout and bool(cause.record.brought_by)
+    if owner is not None:
+        action = take_back(owner) if caused_by_rollout else handover(owner, cause)
+        advice = {"remedy": Remedy(action, target=reference(owner)), "avoid": avoided(owner, workload.object)}
+        remedy = {name: value for name, value in advice.items() if value and name in KNOWN[cause]}
+        if owner is not workload.object:
+            summary = f"{summary}; {workload.ref} is managed by {reference(owner)}"
     return Finding(
         cause=cause,
-        object=target_of(maker) if maker is not None else workload.target,
+        object=target_of(owner) if owner is not None else workload.target,
         confidence=confidence,
         summary=summary,
         evidence=tuple(evidence),
-        facts=workload.facts(sick[0] if sick else None, container) | remedy | more,
-        about=_references((workload, maker, *sick, *about)),
-        depends_on=_references(depends_on),
-        takes_back=released and "remedy" in remedy and "remedy" not in more,
+        facts=workload.facts(sick[0] if sick else None, container) | remedy | extra_facts,
+        about=_to_references((workload, owner, *sick, *about)),
+        depends_on=_to_references(depends_on),
+        takes_back=caused_by_rollout and "remedy" in remedy and "remedy" not in extra_facts,
     )
 
 
 def or_undo(finding: Finding, words: str, workload: Workload) -> Finding:
-    """With advice that goes on with a rollback by hand; not of what keeps data or others make, nor half a command."""
-    plain = workload.kind == "Deployment" and workload.maker is None and not has_claims(workload.object)
-    whole = f"{words} Or roll it back: kubectl rollout undo {workload.short} -n {workload.namespace}"
-    remedy = Remedy.of(words).with_text(whole if plain and len(whole) <= LONGEST else words[:LONGEST])
+    """Set the finding's remedy and offer a manual rollback as an alternative.
+
+    The rollback is offered only for a Deployment without PVCs or an owning custom resource, and only if the whole
+    command fits.
+    """
+    can_roll_back = workload.kind == "Deployment" and workload.maker is None and not has_claims(workload.object)
+    with_rollback = f"{words} Or roll it back: kubectl rollout undo {workload.short} -n {workload.namespace}"
+    remedy = Remedy.of(words).with_text(
+        with_rollback if can_roll_back and len(with_rollback) <= LONGEST else words[:LONGEST]
+    )
     return replace(finding, facts={**finding.facts, "remedy": remedy}, takes_back=True)

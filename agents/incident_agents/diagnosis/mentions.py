@@ -1,7 +1,7 @@
-"""What one finding quotes may name the object of another, which is not well either: then that one is behind it.
+"""Link findings: if one finding's error mentions the failing object of another, that object is the deeper cause.
 
-Programs call a thing by its name, as ``Topic payments not present``, by its kind, as ``stream not found``, or by what
-people call it, as ``not enough bookies``. A controller says of what it works at the same as its status does.
+Errors refer to an object by name (``Topic payments not present``), by kind (``stream not found``) or by part of a
+workload's name (``not enough bookies``). A controller may also log the same message as the resource's status.
 """
 
 from __future__ import annotations
@@ -20,15 +20,15 @@ from incident_commander.api.statement import CitationKind
 from incident_commander.evidence import fields
 from incident_commander.evidence.logs.gist import gist
 
-_BLAMED = 72
-"""Whoever is not well, and is missed by somebody who names him."""
-_LEAST = 4
-"""Letters of a name that is no everyday word."""
-_ALIKE = 24
-"""Characters that two quotations share when they are about the same."""
-_MOST, _QUOTED = 60, 400
-"""Findings that are compared with each other, and characters of a message."""
-_EVERYDAY = frozenset(
+_MENTIONED_CONFIDENCE = 72
+"""The minimum confidence of a finding whose object another finding's error mentions."""
+_MIN_NAME_LENGTH = 4
+"""Shorter names match ordinary words too often."""
+_MATCH_PREFIX_LENGTH = 24
+"""Two messages that share a prefix of this length are treated as the same error."""
+_MAX_FINDINGS, _MAX_QUOTE_LENGTH = 60, 400
+"""Bounds on the cost of the pairwise comparison."""
+_GENERIC_NAMES = frozenset(
     (
         *("agent", "backend", "client", "cluster", "controller", "daemon", "data", "database", "events"),
         *("exporter", "frontend", "gateway", "group", "main", "manager", "master", "metrics", "monitor"),
@@ -38,51 +38,59 @@ _EVERYDAY = frozenset(
     )
 )
 _ABSENT = re.compile(r"(?i)\b(not|no|un)\b.{0,12}\b(found|exist|present|such|known|available)|\bmissing\b|\bunknown\b")
-_JOINT = re.compile(r"(?<=[a-z])(?=[A-Z])")
+_CAMEL_BOUNDARY = re.compile(r"(?<=[a-z])(?=[A-Z])")
 
 
 @dataclass(frozen=True, slots=True)
-class _Said:
-    """``whole``: with the fields of its record."""
+class _Quotes:
+    """The text that a finding quotes. ``whole`` includes structured log fields; ``message`` does not."""
 
     whole: str
     message: str
 
 
 @dataclass(frozen=True, slots=True)
-class _Known:
-    """What an object is called: ``names`` and ``kind`` of a custom resource, ``words`` of a workload's own name."""
+class _Identity:
+    """Terms that identify an object: a custom resource's names, kind and status, or parts of a workload's name."""
 
     names: frozenset[str] = frozenset()
     kind: str = ""
-    says: str = ""
+    status: str = ""
     words: frozenset[str] = frozenset()
 
 
 def linked(case: Case, findings: Sequence[Finding]) -> list[Finding]:
-    """The same, each with those that it names; whoever is named is surer."""
-    if not 1 < len(findings) <= _MOST:
+    """Record which findings mention each other's objects, and raise the confidence of the mentioned ones."""
+    if not 1 < len(findings) <= _MAX_FINDINGS:
         return list(findings)
-    known = [_known(case, one) for one in findings]
-    said = [_said(one) for one in findings]
-    named = {(n, m) for n, m in _pairs(findings) if _names(said[n], findings[n], findings[m], known[m])}
-    named |= {(n, m) for n, m in _pairs(findings) if _worked_at(findings[n], findings[m], said[m])}
-    named |= {(n, m) for n, m in _pairs(findings) if _unread(case, findings[n], findings[m])}
-    named |= {(n, m) for n, m in _pairs(findings) if _speaks_of(said[n], findings[n], findings[m], known[m].words)}
-    blamed = {(n, m) for n, m in named if (m, n) not in named or not known[n].names}
-    behind = {m for n, m in blamed if (m, n) not in blamed}
+    identities = [_build_identity(case, finding) for finding in findings]
+    quotes = [_collect_quotes(finding) for finding in findings]
+    mentions = {
+        (n, m)
+        for n, m in _iter_pairs(findings)
+        if _mentions_resource(quotes[n], findings[n], findings[m], identities[m])
+    }
+    mentions |= {(n, m) for n, m in _iter_pairs(findings) if _mentions_claim(findings[n], findings[m], quotes[m])}
+    mentions |= {(n, m) for n, m in _iter_pairs(findings) if _references_forbidden_kind(case, findings[n], findings[m])}
+    mentions |= {
+        (n, m)
+        for n, m in _iter_pairs(findings)
+        if _mentions_workload(quotes[n], findings[n], findings[m], identities[m].words)
+    }
+    links = {(n, m) for n, m in mentions if (m, n) not in mentions or not identities[n].names}
+    causes = {m for n, m in links if (m, n) not in links}
     return [
         replace(
-            one,
-            confidence=max(one.confidence, _BLAMED) if n in behind else one.confidence,
-            blames=one.blames | {str(findings[m].object) for at, m in blamed if at == n and m in behind},
+            finding,
+            confidence=max(finding.confidence, _MENTIONED_CONFIDENCE) if n in causes else finding.confidence,
+            blames=finding.blames | {str(findings[m].object) for source, m in links if source == n and m in causes},
         )
-        for n, one in enumerate(findings)
+        for n, finding in enumerate(findings)
     ]
 
 
-def _pairs(findings: Sequence[Finding]) -> Iterator[tuple[int, int]]:
-    """Those that are sure enough to count, each with all others about another object."""
+def _iter_pairs(findings: Sequence[Finding]) -> Iterator[tuple[int, int]]:
+    """Yield index pairs of a confident, message-based finding and each finding about a different object."""
     for n, effect in enumerate(findings):
         if effect.confidence < BAR or effect.object is None or not effect.cause.record.by_words:
             continue
@@ -91,80 +99,95 @@ def _pairs(findings: Sequence[Finding]) -> Iterator[tuple[int, int]]:
                 yield n, m
 
 
-def _said(finding: Finding) -> _Said:
-    """What others say in it, and what it says is missing."""
-    quoted = [one.value for one in finding.evidence if one.kind in (CitationKind.LOG, CitationKind.EVENT)]
-    missing = _missing_config_terms(finding) if finding.cause is Cause.CONFIG_MISSING else ""
-    return _Said(" ".join((*quoted, missing)), " ".join((*(gist(one, _QUOTED) for one in quoted), missing)))
+def _collect_quotes(finding: Finding) -> _Quotes:
+    """Collect the finding's log and event quotes, plus any missing configuration object."""
+    quoted = [
+        citation.value for citation in finding.evidence if citation.kind in (CitationKind.LOG, CitationKind.EVENT)
+    ]
+    missing = _format_missing_config(finding) if finding.cause is Cause.CONFIG_MISSING else ""
+    return _Quotes(
+        " ".join((*quoted, missing)), " ".join((*(gist(text, _MAX_QUOTE_LENGTH) for text in quoted), missing))
+    )
 
 
-def _missing_config_terms(finding: Finding) -> str:
+def _format_missing_config(finding: Finding) -> str:
     """Return the missing Secret, ConfigMap or key in the form of an API error, so that it is matched like one."""
     facts = finding.facts
     sources = (kind for kind in ("secret", "configMap") if kind in facts)
     return " ".join(f"{kind} {facts[kind]} {facts.get('key', 'not found')}" for kind in sources)
 
 
-def _known(case: Case, finding: Finding) -> _Known:
+def _build_identity(case: Case, finding: Finding) -> _Identity:
     ref = finding.object
     obj = resources(case).get(str(ref))
     if ref is None or obj is None:
         parts = ref.name.lower().split("-") if ref is not None and str(ref) in case.by_ref else []
-        return _Known(words=frozenset(p for p in parts if p.isalpha() and len(p) >= _LEAST and p not in _EVERYDAY))
-    names = {ref.name, *_given(obj.get("spec"))}
-    kind = _JOINT.split(ref.kind)[-1].lower()
-    return _Known(frozenset(name for name in names if len(name) >= _LEAST), kind, finding.facts.get("reason", ""))
+        return _Identity(
+            words=frozenset(p for p in parts if p.isalpha() and len(p) >= _MIN_NAME_LENGTH and p not in _GENERIC_NAMES)
+        )
+    names = {ref.name, *_iter_spec_names(obj.get("spec"))}
+    kind = _CAMEL_BOUNDARY.split(ref.kind)[-1].lower()
+    return _Identity(
+        frozenset(name for name in names if len(name) >= _MIN_NAME_LENGTH), kind, finding.facts.get("reason", "")
+    )
 
 
-def _given(spec: object) -> Iterator[str]:
-    """``topicName: orders``, ``secretName: shop-tls``."""
+def _iter_spec_names(spec: object) -> Iterator[str]:
+    """Yield the names that a spec declares, such as ``topicName: orders`` or ``secretName: shop-tls``."""
     for key in spec if isinstance(spec, dict) else ():
         if key == "name" or key.endswith("Name"):
             yield fields.text(spec, key)
 
 
-def _names(said: _Said, effect: Finding, other: Finding, known: _Known) -> bool:
-    """Whether a custom resource is meant: by its own words, its name, or its kind where there is none of it."""
-    own, ref = effect.object, other.object
-    if own is None or ref is None or not known.names:
+def _mentions_resource(quotes: _Quotes, effect: Finding, other: Finding, identity: _Identity) -> bool:
+    """Return True if the quotes contain the custom resource's status or name, or report its kind as missing."""
+    source, ref = effect.object, other.object
+    if source is None or ref is None or not identity.names:
         return False
-    if known.says and known.says[:_ALIKE] in said.whole:
+    if identity.status and identity.status[:_MATCH_PREFIX_LENGTH] in quotes.whole:
         return True
-    if any(name != own.name and _stands(rf"{ref.namespace}\W{re.escape(name)}", said.whole) for name in known.names):
+    if any(
+        name != source.name and _contains_word(rf"{ref.namespace}\W{re.escape(name)}", quotes.whole)
+        for name in identity.names
+    ):
         return True
-    if ref.namespace != own.namespace:
+    if ref.namespace != source.namespace:
         return False
-    if any(name not in own.name and _stands(re.escape(name), said.message) for name in known.names):
+    if any(name not in source.name and _contains_word(re.escape(name), quotes.message) for name in identity.names):
         return True
-    return _ABSENT.search(said.message) is not None and _stands(rf"(?i:{re.escape(known.kind)})", said.message)
+    return _ABSENT.search(quotes.message) is not None and _contains_word(
+        rf"(?i:{re.escape(identity.kind)})", quotes.message
+    )
 
 
-def _worked_at(effect: Finding, other: Finding, said: _Said) -> bool:
-    """Whether a program says why it cannot do what somebody waits for, and names him."""
+def _mentions_claim(effect: Finding, other: Finding, quotes: _Quotes) -> bool:
+    """Return True if an application error, such as a provisioner's, names the affected PVC."""
     ref = effect.object
     if ref is None or ref.kind != kinds.PERSISTENT_VOLUME_CLAIM.kind or other.cause is not Cause.APPLICATION_ERROR:
         return False
-    return _stands(rf"{ref.namespace}/{re.escape(ref.name)}", said.whole)
+    return _contains_word(rf"{ref.namespace}/{re.escape(ref.name)}", quotes.whole)
 
 
-def _unread(case: Case, effect: Finding, other: Finding) -> bool:
-    """Whether a custom resource refers to a kind that its controller has no right to read."""
+def _references_forbidden_kind(case: Case, effect: Finding, other: Finding) -> bool:
+    """Return True if a custom resource references a kind that its controller has no permission to read."""
     resource = other.facts.get("resource", "") if other.cause is Cause.RBAC_FORBIDDEN else ""
     obj = resources(case).get(str(effect.object)) if resource else None
     referred = {f"{fields.text(ref, 'kind').lower()}s" for ref in fields.mapping(obj, "spec").values()}
     return resource.partition(".")[0] in referred
 
 
-def _speaks_of(said: _Said, effect: Finding, other: Finding, words: frozenset[str]) -> bool:
-    """Whether a workload is meant by a part of its name, also in the plural, and says itself what is wrong."""
-    own, ref = effect.object, other.object
-    if own is None or ref is None or other.confidence < BAR or not other.cause.record.by_words:
+def _mentions_workload(quotes: _Quotes, effect: Finding, other: Finding, name_parts: frozenset[str]) -> bool:
+    """Return True if the quotes contain part of the name (or its plural) of a workload that logs errors itself."""
+    source, ref = effect.object, other.object
+    if source is None or ref is None or other.confidence < BAR or not other.cause.record.by_words:
         return False
-    near = (
-        word for word in words if word not in own.name and (ref.namespace == own.namespace or word == ref.namespace)
+    candidates = (
+        word
+        for word in name_parts
+        if word not in source.name and (ref.namespace == source.namespace or word == ref.namespace)
     )
-    return any(_stands(rf"(?i:{word}s?)", said.message) for word in near)
+    return any(_contains_word(rf"(?i:{word}s?)", quotes.message) for word in candidates)
 
 
-def _stands(pattern: str, text: str) -> bool:
+def _contains_word(pattern: str, text: str) -> bool:
     return re.search(rf"(?<![\w-]){pattern}(?![\w-])", text) is not None

@@ -1,7 +1,7 @@
-"""Whether a revision has served, by how its workload did while it was the newest: pods of the old one may be gone.
+"""Determine from readiness metrics whether a past revision was healthy, since its pods may be gone.
 
-A StatefulSet or DaemonSet that rolls out replaces a pod at once, and goes on once that is ready: if all are ready for
-minutes, they are of the newest revision, or it has got well so far.
+A rolling StatefulSet or DaemonSet replaces a pod immediately and continues once it is ready. If all pods stay ready for
+minutes, the revision that was newest at the time therefore worked.
 """
 
 from __future__ import annotations
@@ -14,28 +14,31 @@ from incident_commander.evidence.evidence import Measured
 from incident_commander.evidence.revisions import Revision
 from incident_commander.ports import Object
 
-_GAP = 120
-"""Seconds without a point, after which nothing is known of what was between."""
+_MAX_SAMPLE_GAP_SECONDS = 120
+"""A longer gap between samples interrupts a healthy period."""
 
 
 def reigned_well(workload: Object, revision: Revision, known: Sequence[Revision], unready: Measured | None) -> bool:
-    """``known`` are all revisions, newest first; ``unready`` how many pods were not ready, over time."""
-    after = next((newer for newer, one in itertools.pairwise(known) if one is revision), None)
+    """Return True if all pods stayed ready for long enough while ``revision`` was the newest.
+
+    ``known`` lists all revisions, newest first. ``unready`` is the number of unready pods over time.
+    """
+    successor = next((newer for newer, older in itertools.pairwise(known) if older is revision), None)
     strategy = fields.mapping(workload, "spec", "updateStrategy")
-    rolls = fields.text(strategy, "type") in ("", "RollingUpdate")
-    if after is None or after.since is None or revision.since is None or unready is None or not rolls:
+    is_rolling = fields.text(strategy, "type") in ("", "RollingUpdate")
+    if successor is None or successor.since is None or revision.since is None or unready is None or not is_rolling:
         return False
     if fields.integer(strategy, "rollingUpdate", "partition"):
         return False
-    since, until = revision.since.timestamp(), after.since.timestamp()
-    return any(_lasted([p for p in series.points if since <= p[0] <= until]) for series in unready.series)
+    since, until = revision.since.timestamp(), successor.since.timestamp()
+    return any(_has_healthy_period([p for p in series.points if since <= p[0] <= until]) for series in unready.series)
 
 
-def _lasted(points: Sequence[tuple[float, float]]) -> bool:
-    """Whether no pod was unready for long enough, without a gap."""
+def _has_healthy_period(points: Sequence[tuple[float, float]]) -> bool:
+    """Return True if the samples contain a long enough, uninterrupted period without unready pods."""
     began = before = None
     for at, count in points:
-        if count or began is None or before is None or at - before > _GAP:
+        if count or began is None or before is None or at - before > _MAX_SAMPLE_GAP_SECONDS:
             began = None if count else at
         before = at
         if began is not None and at - began >= queries.SERVED_SECONDS:

@@ -1,4 +1,4 @@
-"""What a diagnosis comes to: a cause, good health, an illness without a known cause, or nothing that can be said."""
+"""The overall verdict: cause found, healthy, unhealthy for an unknown reason, or inconclusive."""
 
 from __future__ import annotations
 
@@ -28,102 +28,113 @@ from incident_commander.evidence.logs.gist import gist
 
 
 class Verdict(enum.StrEnum):
-    """In one word."""
+    """The overall result of a diagnosis."""
 
     CAUSE_FOUND = "CauseFound"
-    """At least one hypothesis is believed."""
+    """At least one hypothesis has enough confidence."""
     HEALTHY = "Healthy"
-    """All that was asked about is as it should be, and no alert fires about it; what else is listed are suspicions."""
+    """Everything in scope is healthy and has no unexplained alert. Any hypotheses have low confidence."""
     UNKNOWN = "Unknown"
-    """Something is not well, and no cause is believed."""
+    """Something is unhealthy, but no cause was identified."""
     INCONCLUSIVE = "Inconclusive"
-    """Too little could be read to tell."""
+    """There is too little evidence for a verdict."""
 
 
 CONFIDENCE = {Verdict.HEALTHY: 10, Verdict.UNKNOWN: 45, Verdict.INCONCLUSIVE: 20}
-"""Of the hypothesis ``Unknown`` that says so."""
+"""The confidence of the ``Unknown`` hypothesis for each verdict."""
 
 
 def without_cause(case: Case, state: WorkloadHealth | None) -> tuple[Verdict, str]:
-    """The verdict when no hypothesis is believed, and a sentence about it. ``state``: see ``health``."""
+    """Return the verdict and its summary when no hypothesis is confident. ``state`` is the assessed health."""
     if not case.evidence.asked(kinds.POD):
         return Verdict.INCONCLUSIVE, "no pods were read, so neither health nor a cause is known"
     if case.called and case.target is None and all_explained(case):
         return Verdict.HEALTHY, "; ".join(explanations(case))
     if state is None:
-        nothing = "there is no workload whose health could be judged, and nothing is clearly wrong"
-        return Verdict.INCONCLUSIVE, "; ".join((*appearances.waiting(case), nothing))
+        fallback = "no workload could be assessed, and no clear problem was found"
+        return Verdict.INCONCLUSIVE, "; ".join((*appearances.waiting(case), fallback))
     if state.healthy is None:
-        return Verdict.INCONCLUSIVE, "; ".join(
-            (f"its health is not known: {state.message}", *appearances.waiting(case))
-        )
-    seen = f" ({state.message})" if case.evidence.target is not None else ""
-    if state.healthy and (firing := [pair for pair in alerted(case) if not _harmless(case, pair[0])]):
+        return Verdict.INCONCLUSIVE, "; ".join((f"health is unknown: {state.message}", *appearances.waiting(case)))
+    health_note = f" ({state.message})" if case.evidence.target is not None else ""
+    if state.healthy and (firing := [pair for pair in alerted(case) if not _is_harmless(case, pair[0])]):
         alert, workload = firing[0]
         more = f" and {len(firing) - 1} more" if len(firing) > 1 else ""
-        said = f"alert {alert.name}{more} fires about {workload.ref}, and the evidence names no cause"
-        return Verdict.UNKNOWN, f"{said}{seen}"
-    if state.healthy and (calling := unexplained(case)):
-        more = f" and {len(calling) - 1} more" if len(calling) > 1 else ""
-        return Verdict.UNKNOWN, f"alert {calling[0].name}{more} fires, and the evidence names no cause{seen}"
+        message = f"alert {alert.name}{more} is firing for {workload.ref}, but no cause was identified"
+        return Verdict.UNKNOWN, f"{message}{health_note}"
+    if state.healthy and (alerts := unexplained(case)):
+        more = f" and {len(alerts) - 1} more" if len(alerts) > 1 else ""
+        return Verdict.UNKNOWN, f"alert {alerts[0].name}{more} is firing, but no cause was identified{health_note}"
     worst = fails_most(case) if state.healthy else None
-    if worst is not None and worst[1].share >= _MUCH and worst[1].hourly >= _OFTEN:
-        share = f"{worst[1].share:.0%} of what it logs are failures{_told(worst[1])}"
-        return Verdict.UNKNOWN, f"{worst[0].ref} runs, but {share}, and the evidence names no cause{seen}"
+    if worst is not None and worst[1].share >= _MIN_ERROR_RATIO and worst[1].hourly >= _MIN_ERRORS_PER_HOUR:
+        error_rate = f"{worst[1].share:.0%} of its log records are errors{_format_top_error(worst[1])}"
+        return Verdict.UNKNOWN, f"{worst[0].ref} is running, but {error_rate}; no cause was identified{health_note}"
     if state.healthy and (refused := refusing(case)) is not None:
-        return Verdict.UNKNOWN, f"{refused.by}: {refused.words}{seen}"
+        return Verdict.UNKNOWN, f"{refused.by}: {refused.words}{health_note}"
     if state.healthy and case.evidence.pasted and lead(case) is not None:
-        return Verdict.UNKNOWN, f"{state.message}, and yet somebody complains"
+        return Verdict.UNKNOWN, f"{state.message}, but the input contains errors"
     if state.healthy:
-        some = f"{worst[1].share:.0%} of what {worst[0].ref} logs are failures{_told(worst[1])}" if worst else ""
-        return Verdict.HEALTHY, f"{state.message}{f'; yet {some}' if some else ''}{_remark(case)}"
-    return Verdict.UNKNOWN, f"not healthy ({state.message}), and the evidence names no cause"
+        error_note = (
+            f"{worst[1].share:.0%} of the log records of {worst[0].ref} are errors{_format_top_error(worst[1])}"
+            if worst
+            else ""
+        )
+        return (
+            Verdict.HEALTHY,
+            f"{state.message}{f'; however, {error_note}' if error_note else ''}{_format_benign_notes(case)}",
+        )
+    return Verdict.UNKNOWN, f"not healthy ({state.message}), but no cause was identified"
 
 
-def _harmless(case: Case, alert: Alert) -> bool:
+def _is_harmless(case: Case, alert: Alert) -> bool:
     return unfounded(alert) or explanation(case, alert) is not None
 
 
-def _remark(case: Case) -> str:
-    """What is to be said of alerts that fire, and of errors that are logged, though all is well; empty for nothing."""
-    told = explanations(case)
+def _format_benign_notes(case: Case) -> str:
+    """Return a suffix for a Healthy summary that explains harmless alerts, log errors and object states."""
+    notes = explanations(case)
     echoes = (
         (w, echo(case, log))
         for w in case.workloads
         if case.asked_about(w.ref, w.namespace)
         for log in case.listen_to(w)
     )
-    for workload, probed in echoes:
-        if probed is not None:
-            logs = f"what {workload.ref} logs every {probed.period} s is its {probed.probe} probe"
-            told.append(f"{logs}, which connects (tcpSocket) and hangs up")
+    for workload, noise in echoes:
+        if noise is not None:
+            prefix = f"the error that {workload.ref} logs every {noise.period} s comes from its {noise.probe} probe"
+            notes.append(f"{prefix}, which connects (tcpSocket) and disconnects")
             break
-    waiting = (w for w in case.workloads if any(map(pods.keeps_room, w.living)))
-    told += [f"{w.ref} waits as it should: by its negative priority it keeps room for others" for w in waiting][:1]
-    told += [*appearances.left_over(case), *appearances.waiting(case)]
-    if blind := next((alert for alert in case.told if not measured(alert)), None):
-        told.append(f"nobody measured what alert {blind.name} is about: its query failed or found no data")
-    for odd, workload in [pair for pair in alerted(case) if explanation(case, pair[0]) is None][:1]:
-        restart = last_restart(case, workload.living) if of_objects(odd) else ""
-        told.append(
-            f"alert {odd.name} fires about {workload.short}, which is ready again: {restart}"
+    placeholders = (w for w in case.workloads if any(map(pods.keeps_room, w.living)))
+    notes += [
+        f"{w.ref} is Pending by design: it is a negative-priority placeholder that reserves capacity"
+        for w in placeholders
+    ][:1]
+    notes += [*appearances.left_over(case), *appearances.waiting(case)]
+    if no_data := next((alert for alert in case.told if not measured(alert)), None):
+        notes.append(f"alert {no_data.name} has no measurement behind it: its query failed or returned no data")
+    for unconfirmed, workload in [pair for pair in alerted(case) if explanation(case, pair[0]) is None][:1]:
+        restart = last_restart(case, workload.living) if of_objects(unconfirmed) else ""
+        notes.append(
+            f"alert {unconfirmed.name} is firing for {workload.short}, which is ready again: {restart}"
             if restart
-            else f"alert {odd.name} fires, and nothing here shows what it says: is it late, or another cluster's?"
+            else (
+                f"alert {unconfirmed.name} is firing, but the evidence does not confirm it: it may be stale or from "
+                "another cluster"
+            )
         )
-    return "".join(f"; {sentence}" for sentence in told)
+    return "".join(f"; {sentence}" for sentence in notes)
 
 
-_MUCH, _OFTEN = 0.25, 12
-"""Of what somebody logs, and times an hour: fewer failures may be everyday life."""
+_MIN_ERROR_RATIO, _MIN_ERRORS_PER_HOUR = 0.25, 12
+"""A lower ratio or rate of errors may be normal."""
 
 
-def _told(failures: Failing) -> str:
-    """What is said most, in brackets."""
+def _format_top_error(failures: Failing) -> str:
+    """Return the most frequent error in parentheses, or an empty string."""
     return f" ({gist(failures.said[0].value, 160)})" if failures.said else ""
 
 
 def fails_most(case: Case) -> tuple[Workload, Failing] | None:
-    """Of those asked about, the one of whose own log most tells of failures, until now; None where little does."""
-    asked = (w for w in case.workloads if not case.target_refs or w.ref in case.target_refs)
-    found = [(w, own) for w in asked if (own := failing(case, w)) is not None]
-    return max(found, key=lambda pair: pair[1].share, default=None)
+    """Return the workload in scope with the highest ratio of ongoing log errors, or None."""
+    in_scope = (w for w in case.workloads if not case.target_refs or w.ref in case.target_refs)
+    candidates = [(w, failures) for w in in_scope if (failures := failing(case, w)) is not None]
+    return max(candidates, key=lambda pair: pair[1].share, default=None)

@@ -1,4 +1,4 @@
-"""A workload as diagnosis sees it: its top controller, its pods, and what its newest revision changed."""
+"""A workload's top-level controller, pods and revision history, as used by diagnosis."""
 
 from __future__ import annotations
 
@@ -30,11 +30,11 @@ from incident_commander.ports import Object, Series
 RECENT_ROLLOUT = timedelta(hours=1)
 """A revision younger than this, now or when the symptom began, is suspected."""
 
-_STRATEGIES = {"Deployment": "strategy", "DaemonSet": "updateStrategy"}
-"""Of the kinds that may start a new pod beside the old one."""
+_STRATEGY_FIELDS = {"Deployment": "strategy", "DaemonSet": "updateStrategy"}
+"""The strategy field of each kind that supports surge pods."""
 
-_MOSTLY = 0.75
-"""Share of its life in which a pod that serves is ready; one that fails at every start is so for moments."""
+_MIN_READY_RATIO = 0.75
+"""The fraction of its lifetime that a healthy pod is ready. A crash-looping pod is ready only briefly."""
 
 
 @dataclass(frozen=True)
@@ -44,12 +44,12 @@ class Workload:
     object: Object
     pods: tuple[Object, ...]
     own: Objects
-    """Itself, its pods, ReplicaSets, ControllerRevisions and Jobs; a kind that was not read is absent."""
+    """The controller with its pods, ReplicaSets, ControllerRevisions and Jobs. Kinds that were not read are absent."""
     evidence: Evidence
     now: datetime
     symptom_at: datetime | None
     made_by: Object | None = None
-    """The custom resource that it is made from, which takes back what is changed here."""
+    """The owning custom resource, whose operator reverts direct changes to the workload."""
 
     @cached_property
     def ref(self) -> str:
@@ -58,37 +58,37 @@ class Workload:
 
     @cached_property
     def name(self) -> str:
-        """Of the top controller."""
+        """The name of the top-level controller."""
         return fields.name(self.object)
 
     @cached_property
     def namespace(self) -> str:
-        """Where it is."""
+        """The namespace of the workload."""
         return fields.namespace(self.object)
 
     @cached_property
     def labels(self) -> dict[str, str]:
-        """That its template gives to pods."""
+        """The labels of the pod template."""
         return fields.strings(self.object, "spec", "template", "metadata", "labels")
 
     @property
     def image(self) -> str:
-        """That of its first container: the others help it."""
+        """The image of the first container. The others are assumed to be sidecars."""
         return fields.text(self.object, "spec", "template", "spec", "containers", 0, "image")
 
     @property
     def short(self) -> str:
-        """``Kind/name``, as facts say it."""
+        """``Kind/name``, the format used in facts."""
         return f"{self.kind}/{self.name}"
 
     @cached_property
     def target(self) -> TargetRef:
-        """A reference to this incarnation."""
+        """A reference to the controller, including its UID."""
         return target_of(self.object)
 
     @property
     def maker(self) -> Object | None:
-        """What is to be changed instead of it, or by other means: a custom resource; None where there is none."""
+        """The custom resource to edit in order to change the workload, or None. It may be the workload itself."""
         custom = kinds.kind_of(fields.text(self.object, "apiVersion"), self.kind) is None
         return self.made_by or (self.object if custom else None)
 
@@ -99,66 +99,66 @@ class Workload:
 
     @cached_property
     def health(self) -> WorkloadHealth:
-        """By status and pods."""
+        """The health according to the controller's status and pods."""
         return workload_health(self.target, self.own)
 
     @cached_property
     def revisions(self) -> tuple[Revision, ...]:
-        """Newest first."""
+        """The revisions, newest first."""
         return tuple(revisions(self.object, self.own))
 
     @cached_property
     def living(self) -> tuple[Object, ...]:
-        """Pods that count: neither being deleted nor left over from a finished rollout.
+        """The active pods: those that are not terminating or left over from a finished rollout.
 
-        Failed pods of Jobs and bare pods do count; those of other controllers were replaced already, and those of
-        a Job that has completed were tried again.
+        Failed pods are included only for bare pods and unsuccessful Jobs. Other controllers have already replaced
+        theirs.
         """
         keeps_failed = self.kind in ("Job", "CronJob", "Pod") and self.health.healthy is not True
-        left = [p for p in self.pods if not pods.terminating(p) and (pods.phase(p) != "Failed" or keeps_failed)]
+        active = [p for p in self.pods if not pods.terminating(p) and (pods.phase(p) != "Failed" or keeps_failed)]
         if self.health.rollout_complete:
-            left = [p for p in left if in_newest(p, self.object, self.revisions) is not False]
-        return tuple(left)
+            active = [p for p in active if in_newest(p, self.object, self.revisions) is not False]
+        return tuple(active)
 
     @cached_property
     def ready(self) -> tuple[Object, ...]:
-        """Living pods that are ready."""
+        """The active pods that are ready."""
         return tuple(p for p in self.living if pods.ready(p))
 
     @property
     def surges(self) -> bool:
-        """Whether as many pods are ready as are wanted, so that one more is there only to replace one of them."""
+        """Whether all desired replicas are ready, so that any additional pod is a rollout's surge pod."""
         desired = self.health.desired
         ready = len(self.ready) if self.pods else self.health.ready or 0
-        return self.kind in _STRATEGIES and desired is not None and 0 < desired <= ready
+        return self.kind in _STRATEGY_FIELDS and desired is not None and 0 < desired <= ready
 
     @property
     def one_by_one(self) -> str:
-        """What its rollout needs where the new pod waits for what the old one holds."""
+        """Advice for a rollout in which the new pod waits for a resource that the old pod holds."""
         return Remedy(
-            f"Let {self.short} end an old pod before it starts a new one: maxSurge: 0 and maxUnavailable: 1 in "
-            f"{_STRATEGIES.get(self.kind)}.rollingUpdate.",
+            f"Make {self.short} stop an old pod before starting a new one: set maxSurge: 0 and maxUnavailable: 1 in "
+            f"{_STRATEGY_FIELDS.get(self.kind)}.rollingUpdate.",
             target=self.short,
         )
 
     @property
     def rollout_age(self) -> timedelta | None:
-        """Since when the newest revision is the newest."""
+        """The time since the newest revision was rolled out."""
         since = self.revisions[0].since if self.revisions else None
         return max(timedelta(0), self.now - since) if since is not None else None
 
     @property
     def recent_rollout(self) -> bool:
-        """Whether a change of the template can have brought the symptom. The very first revision is no change."""
-        return self._recent(self.revisions)
+        """Whether the template changed recently enough to have caused the symptom. The first revision is excluded."""
+        return self._has_recent_change(self.revisions)
 
     @cached_property
     def recent_release(self) -> bool:
-        """The same, but that a mere restart is no change."""
-        return self._recent(releases(self.revisions))
+        """Whether there was a recent rollout other than a plain restart."""
+        return self._has_recent_change(releases(self.revisions))
 
-    def _recent(self, known: Sequence[Revision]) -> bool:
-        since = known[0].since if len(known) > 1 else None
+    def _has_recent_change(self, history: Sequence[Revision]) -> bool:
+        since = history[0].since if len(history) > 1 else None
         if since is None:
             return False
         if self.now - since <= RECENT_ROLLOUT:
@@ -166,127 +166,134 @@ class Workload:
         return self.symptom_at is not None and timedelta(minutes=-1) <= self.symptom_at - since <= RECENT_ROLLOUT
 
     def only_newest(self, sick: list[Object]) -> bool:
-        """Whether all of the sick pods are of the newest revision."""
+        """Return True if the given pods all belong to the newest revision, and there is at least one."""
         return bool(sick) and all(in_newest(p, self.object, self.revisions) is True for p in sick)
 
     @cached_property
     def earlier(self) -> tuple[Revision, ...]:
-        """The revisions that there is a way back to: of another program than the newest, which no restart makes."""
+        """The rollback candidates: older revisions that differ from the newest by more than a restart."""
         return tuple(revision for revision in self.revisions[1:] if not same_program(self.revisions[0], revision))
 
     @cached_property
     def previous_healthy(self) -> str:
-        """Whether the latest of the earlier ones has served: ``true``, ``false`` or ``unknown``."""
-        return self._served(self.earlier[0]) if self.earlier else "unknown"
+        """Whether the latest rollback candidate was healthy: ``true``, ``false`` or ``unknown``."""
+        return self._get_revision_health(self.earlier[0]) if self.earlier else "unknown"
 
     @cached_property
     def served(self) -> Revision | None:
-        """The latest of the earlier ones that is known to have served."""
-        return next((revision for revision in self.earlier if self._served(revision) == "true"), None)
+        """The latest rollback candidate that is known to have been healthy."""
+        return next((revision for revision in self.earlier if self._get_revision_health(revision) == "true"), None)
 
     def before(self, cause: Cause) -> Revision | None:
-        """The same, where the newest revision can have brought the cause, by what it changed."""
+        """Return the last healthy revision if the newest revision's changes can produce the cause, otherwise None."""
         parts = set(cause.record.brought_by.split())
-        return self.served if parts & {"any", *self._released} else None
+        return self.served if parts & {"any", *self._changed_parts} else None
 
     @cached_property
-    def _released(self) -> frozenset[str]:
-        """What the newest program changed in any container, or around them."""
+    def _changed_parts(self) -> frozenset[str]:
+        """The parts of the containers and pod spec that the newest release changed."""
         if not self.earlier:
             return frozenset()
         new, old = self.revisions[0].template, self.earlier[0].template
         names = [fields.text(c, "name") for c in containers_of(new)]
-        return frozenset(part for n in names for part in changes(_container(old, n), _container(new, n), old, new))
+        return frozenset(
+            part for n in names for part in changes(_find_container(old, n), _find_container(new, n), old, new)
+        )
 
-    def _served(self, revision: Revision) -> str:
-        shown = served(revision, self.object, self.revisions, self.pods)
-        measured = self._measured(revision) if shown is None else shown
-        return "unknown" if measured is None else _yes(measured)
+    def _get_revision_health(self, revision: Revision) -> str:
+        from_status = served(revision, self.object, self.revisions, self.pods)
+        healthy = self._was_healthy_by_metrics(revision) if from_status is None else from_status
+        return "unknown" if healthy is None else _format_bool(healthy)
 
-    def _measured(self, revision: Revision) -> bool | None:
-        """Whether its pods were ready most of the time; of a recording, whether they ran on."""
-        whose = f":{self.name}" if str(self.evidence.target) != self.ref else ""
+    def _was_healthy_by_metrics(self, revision: Revision) -> bool | None:
+        """Return whether the revision's pods were mostly ready or, lacking that metric, ran without restarts."""
+        suffix = f":{self.name}" if str(self.evidence.target) != self.ref else ""
         if self.kind != "Deployment":
-            unready = self.evidence.metrics.get(f"pods_not_ready{whose}")
+            unready = self.evidence.metrics.get(f"pods_not_ready{suffix}")
             return reigned_well(self.object, revision, self.revisions, unready) or None
-        asked = self.evidence.metrics.get(f"pods_ready{whose}") or self.evidence.metrics.get("pods_ready")
-        known = (*(asked.series if asked is not None else ()), *self.evidence.series.get("pods_ready", ()))
-        if shares := _of_revision(known, revision):
-            return max(series.points[-1][1] for series in shares) >= _MOSTLY
+        readiness = self.evidence.metrics.get(f"pods_ready{suffix}") or self.evidence.metrics.get("pods_ready")
+        all_series = (*(readiness.series if readiness is not None else ()), *self.evidence.series.get("pods_ready", ()))
+        if ready_ratios := _filter_revision_series(all_series, revision):
+            return max(series.points[-1][1] for series in ready_ratios) >= _MIN_READY_RATIO
         restarts = self.evidence.metrics.get("container_restarts")
-        seen = _of_revision(restarts.series, revision) if restarts is not None and not whose else []
-        lasting = [s for s in seen if s.points[-1][0] - s.points[0][0] >= queries.SERVED_SECONDS]
-        return all(s.points[-1][1] == s.points[0][1] for s in lasting) if lasting else None
+        restart_series = (
+            _filter_revision_series(restarts.series, revision) if restarts is not None and not suffix else []
+        )
+        long_lived = [s for s in restart_series if s.points[-1][0] - s.points[0][0] >= queries.SERVED_SECONDS]
+        return all(s.points[-1][1] == s.points[0][1] for s in long_lived) if long_lived else None
 
     def previous_container(self, name: str) -> dict[str, Any]:
-        """Spec of the container in the previous revision, or an empty object."""
-        return _container(self.revisions[1].template, name) if len(self.revisions) > 1 else {}
+        """Return the container's spec in the previous revision, or an empty dict."""
+        return _find_container(self.revisions[1].template, name) if len(self.revisions) > 1 else {}
 
     def lacks(self, name: str) -> bool:
-        """Whether its template has no such container though its pods have: admission added it, and sets it up."""
+        """Return True if the pod template lacks the container, which means that a webhook injected it."""
         return bool(containers_of(fields.mapping(self.object, "spec", "template"))) and not self.template_of(name)
 
     def template_of(self, name: str) -> dict[str, Any]:
-        """The container as its template has it, or an empty object."""
-        return _container(fields.mapping(self.object, "spec", "template"), name)
+        """Return the container's spec in the pod template, or an empty dict."""
+        return _find_container(fields.mapping(self.object, "spec", "template"), name)
 
     def changed(self, name: str) -> list[str]:
-        """What the newest revision changed in a container and its surroundings."""
+        """Return the parts of the container and pod spec that the newest revision changed."""
         if len(self.revisions) < 2:
             return []
         new, old = self.revisions[0].template, self.revisions[1].template
-        return changes(_container(old, name), _container(new, name), old, new)
+        return changes(_find_container(old, name), _find_container(new, name), old, new)
 
     def changed_variables(self, name: str) -> list[str]:
-        """Names of the environment variables that the newest revision added, removed or changed in a container."""
+        """Return the environment variables that the newest revision added, removed or changed in the container."""
         if len(self.revisions) < 2:
             return []
         new, old = (
-            {fields.text(variable, "name"): variable for variable in fields.items(_container(r.template, name), "env")}
+            {
+                fields.text(variable, "name"): variable
+                for variable in fields.items(_find_container(r.template, name), "env")
+            }
             for r in self.revisions[:2]
         )
         return [variable for variable in dict.fromkeys((*new, *old)) if new.get(variable) != old.get(variable)]
 
     def differences(self, name: str) -> list[tuple[Object, str]]:
-        """Where the fields that the newest revision changed in a container stand: object and path, new before old."""
-        found: list[tuple[Object, str]] = []
+        """Return the object and path of each container field that the newest revision changed, new before old."""
+        locations: list[tuple[Object, str]] = []
         for part in self.changed(name) if len(self.revisions) > 1 else ():
-            for key in _PARTS.get(part, ()):
-                new, old = (_container(r.template, name) for r in self.revisions[:2])
-                for step_new, step_old in _variables(new, old) if key == "env" else [(key, key)]:
+            for key in _CONTAINER_PARTS.get(part, ()):
+                new, old = (_find_container(r.template, name) for r in self.revisions[:2])
+                for step_new, step_old in _diff_env_paths(new, old) if key == "env" else [(key, key)]:
                     if new.get(key) != old.get(key):
-                        places = zip(self.revisions[:2], (step_new, step_old), strict=True)
-                        found += [(r.source, path) for r, step in places if (path := _path(r, name, step))]
-        return found
+                        sides = zip(self.revisions[:2], (step_new, step_old), strict=True)
+                        locations += [(r.source, path) for r, step in sides if (path := _get_field_path(r, name, step))]
+        return locations
 
     def facts(self, pod: Object | None = None, container: str = "") -> dict[str, str]:
-        """The facts that any hypothesis about this workload may carry (see ``facts``)."""
-        named = {
+        """Return the facts that are common to all hypotheses about this workload."""
+        names = {
             "controller": self.short if self.kind != "Pod" else "",
             "container": container,
             "pod": fields.name(pod),
         }
-        found = {fact: name for fact, name in named.items() if name}
+        facts = {fact: name for fact, name in names.items() if name}
         if self.revisions:
-            found["currentRevision"] = str(self.revisions[0].number)
+            facts["currentRevision"] = str(self.revisions[0].number)
         if self.earlier:
-            found["previousRevision"] = str(self.earlier[0].number)
-            found["previousHealthy"] = self.previous_healthy
+            facts["previousRevision"] = str(self.earlier[0].number)
+            facts["previousHealthy"] = self.previous_healthy
         if self.revisions:
-            found["recentRollout"] = _yes(self.recent_release)
+            facts["recentRollout"] = _format_bool(self.recent_release)
         if self.rollout_age is not None:
-            found["rolloutAgeSeconds"] = str(int(self.rollout_age.total_seconds()))
+            facts["rolloutAgeSeconds"] = str(int(self.rollout_age.total_seconds()))
         if self.evidence.asked(kinds.POD):
             others = [p for p in self.ready if pod is None or fields.name(p) != fields.name(pod)]
-            found["otherReplicasHealthy"] = _yes(bool(others))
-            found["readyReplicas"] = str(len(self.ready))
+            facts["otherReplicasHealthy"] = _format_bool(bool(others))
+            facts["readyReplicas"] = str(len(self.ready))
         if self.health.desired is not None and self.kind in queries.KINDS_WITH_PODS:
-            found["desiredReplicas"] = str(self.health.desired)
-        return found
+            facts["desiredReplicas"] = str(self.health.desired)
+        return facts
 
 
 _PROBES = ("livenessProbe", "readinessProbe", "startupProbe")
-_PARTS: dict[str, tuple[str, ...]] = {
+_CONTAINER_PARTS: dict[str, tuple[str, ...]] = {
     "image": ("image",),
     "command": ("command",),
     "args": ("args",),
@@ -297,47 +304,47 @@ _PARTS: dict[str, tuple[str, ...]] = {
     "ports": ("ports",),
     "volumes": ("volumeMounts",),
 }
-_OF_PODS = {
+_POD_PARTS = {
     "placement": ("nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"),
     "network": ("dnsPolicy", "dnsConfig", "hostAliases", "hostNetwork"),
 }
 
 
 def changes(old: dict[str, Any], new: dict[str, Any], old_pod: dict[str, Any], new_pod: dict[str, Any]) -> list[str]:
-    """Names of what differs between two versions of a container (and of its pod template)."""
+    """Return the names of the parts that differ between two versions of a container and its pod template."""
     if not old or not new:
         return ["other"] if old or new else []
-    found = [part for part, keys in _PARTS.items() if any(old.get(k) != new.get(k) for k in keys)]
-    if _volumes(old_pod) != _volumes(new_pod) and "volumes" not in found:
-        found.append("volumes")
-    for part, keys in _OF_PODS.items():
+    parts = [part for part, keys in _CONTAINER_PARTS.items() if any(old.get(k) != new.get(k) for k in keys)]
+    if _get_volumes(old_pod) != _get_volumes(new_pod) and "volumes" not in parts:
+        parts.append("volumes")
+    for part, keys in _POD_PARTS.items():
         if any(fields.value(old_pod, "spec", key) != fields.value(new_pod, "spec", key) for key in keys):
-            found.append(part)
-    known = {key for keys in _PARTS.values() for key in keys}
-    if any(old.get(k) != new.get(k) for k in (old.keys() | new.keys()) - known):
-        found.append("other")
-    return found
+            parts.append(part)
+    known_keys = {key for keys in _CONTAINER_PARTS.values() for key in keys}
+    if any(old.get(k) != new.get(k) for k in (old.keys() | new.keys()) - known_keys):
+        parts.append("other")
+    return parts
 
 
-def _volumes(template: dict[str, Any]) -> Any:
+def _get_volumes(template: dict[str, Any]) -> Any:
     return fields.value(template, "spec", "volumes")
 
 
 def containers_of(template: dict[str, Any]) -> list[dict[str, Any]]:
-    """With its init containers."""
+    """Return the template's containers, including init containers."""
     return pods.all_containers(fields.mapping(template, "spec"))
 
 
-def _container(template: dict[str, Any], name: str) -> dict[str, Any]:
+def _find_container(template: dict[str, Any], name: str) -> dict[str, Any]:
     return next((c for c in containers_of(template) if c.get("name") == name), {})
 
 
-def _variables(new: dict[str, Any], old: dict[str, Any]) -> list[tuple[str, str]]:
-    """Of the variables that differ, where each stands in both; empty where it is in one only.
+def _diff_env_paths(new: dict[str, Any], old: dict[str, Any]) -> list[tuple[str, str]]:
+    """Return the new and old path of each changed environment variable. A path is empty if that side lacks it.
 
-    One by one, since the name of each decides whether its value may be shown.
+    Variables are cited individually because each name determines whether the value is redacted.
     """
-    places = [
+    by_name = [
         {
             fields.text(v, "name"): (v, f"env[{n}].{'value' if 'value' in v else 'valueFrom'}")
             for n, v in enumerate(side.get("env") or ())
@@ -346,12 +353,12 @@ def _variables(new: dict[str, Any], old: dict[str, Any]) -> list[tuple[str, str]
         for side in (new, old)
     ]
     absent: tuple[dict[str, Any], str] = ({}, "")
-    pairs = [[side.get(name, absent) for side in places] for name in dict.fromkeys((*places[0], *places[1]))]
+    pairs = [[side.get(name, absent) for side in by_name] for name in dict.fromkeys((*by_name[0], *by_name[1]))]
     return [(now[1], before[1]) for now, before in pairs if now[0] != before[0]]
 
 
-def _path(revision: Revision, name: str, key: str) -> str:
-    """Of a container's field in what a revision is kept in; empty when the container or the field is not there."""
+def _get_field_path(revision: Revision, name: str, key: str) -> str:
+    """Return the path of a container field in the ReplicaSet or ControllerRevision, or an empty string."""
     if not key:
         return ""
     base = "spec.template.spec" if fields.text(revision.source, "kind") == "ReplicaSet" else "data.spec.template.spec"
@@ -362,11 +369,11 @@ def _path(revision: Revision, name: str, key: str) -> str:
     return ""
 
 
-def _of_revision(measured: Sequence[Series], revision: Revision) -> list[Series]:
-    place = fields.namespace(revision.source)
-    here = (s for s in measured if s.points and s.labels.get("namespace", place) == place)
-    return [s for s in here if s.labels.get("pod", "").startswith(f"{revision.name}-")]
+def _filter_revision_series(measured: Sequence[Series], revision: Revision) -> list[Series]:
+    namespace = fields.namespace(revision.source)
+    in_namespace = (s for s in measured if s.points and s.labels.get("namespace", namespace) == namespace)
+    return [s for s in in_namespace if s.labels.get("pod", "").startswith(f"{revision.name}-")]
 
 
-def _yes(value: bool) -> str:
+def _format_bool(value: bool) -> str:
     return "true" if value else "false"

@@ -1,1 +1,1 @@
-"""What anybody in the evidence says is wrong, for when no analyser knows better."""
+"""Fallback when no analyser finds a specific cause: rank all error messages ("complaints") in the evidence."""

@@ -1,4 +1,4 @@
-"""Causes that say that something fails and not why: with the complaint that says more, and what helps against that."""
+"""Add the most relevant error message and its remedy to findings that only state that something fails."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import fields
 from incident_commander.evidence.logs.gist import gist
 
-_GENERIC = frozenset(
+_GENERIC_CAUSES = frozenset(
     {
         Cause.CRASH_LOOP,
         Cause.APP_NOT_ANSWERING,
@@ -25,68 +25,82 @@ _GENERIC = frozenset(
         Cause.DEPENDENCY_SLOW,
     }
 )
-_OF_OUTSIDE = {
-    "TimedOut": "See whether {} is well itself. If not even a connection is made, it is the way there: a firewall or "
-    "security group, a route, a NetworkPolicy.",
-    "RateLimited": "Ask {} less often (a cache, longer pauses between attempts), or have its owner raise the quota.",
+_EXTERNAL_HOST_REMEDIES = {
+    "TimedOut": (
+        "Check whether {} is healthy. If no connection is established, check the network path: firewalls, security "
+        "groups, routes and NetworkPolicies."
+    ),
+    "RateLimited": (
+        "Send fewer requests to {} (add caching or a longer retry backoff), or ask its owner to raise the quota."
+    ),
 }
-"""What helps where a host outside of the cluster lets its callers wait, by the fact ``reason``."""
-_TELLS = 0.5
-"""Of a complaint's weight: less says hardly more than the finding."""
-_KNOWN, _QUOTED = 40, 200
-"""Characters by which a quotation is known again, and how many are quoted."""
+"""Remedies for a slow external host, by the ``reason`` fact."""
+_MIN_SCORE = 0.5
+"""A message with a lower score adds little to the finding."""
+_QUOTE_PREFIX_LENGTH, _MAX_QUOTE_LENGTH = 40, 200
+"""The prefix is used to detect that a summary already quotes a message."""
 
 
 def completed(case: Case, finding: Finding) -> Finding:
-    """The finding itself, where it knows what helps, or nobody says more."""
-    if finding.cause not in _GENERIC or finding.confidence < BAR or finding.facts.get("remedy"):
+    """Add an error message and a remedy to a generic finding that has no remedy yet."""
+    if finding.cause not in _GENERIC_CAUSES or finding.confidence < BAR or finding.facts.get("remedy"):
         return finding
     if (
         finding.cause is Cause.PROBE_MISCONFIGURED
         and finding.facts.get("lasting")
         and finding.facts["problem"] != "Timing"
     ):
-        return finding  # what a server says of a probe that asks wrongly is an effect
-    if (told := _known(finding)) is not None:
-        words = gist(told.said.string, _QUOTED, about=told.said.re)
-        quoted = told.said[0][:_KNOWN] in finding.summary or words[:_KNOWN] in finding.summary
-        chosen = finding.cause in (Cause.CRASH_LOOP, Cause.CRON_JOB_FAILING)  # their last words stand there already
-        summary = finding.summary if quoted or chosen else f"{finding.summary}; it says: {words}{told.meaning}"
+        return finding  # server errors about a misconfigured probe are only an effect
+    if (known_error := _find_known_error(finding)) is not None:
+        excerpt = gist(known_error.said.string, _MAX_QUOTE_LENGTH, about=known_error.said.re)
+        quoted = (
+            known_error.said[0][:_QUOTE_PREFIX_LENGTH] in finding.summary
+            or excerpt[:_QUOTE_PREFIX_LENGTH] in finding.summary
+        )
+        # the summary already quotes the log
+        has_exit_message = finding.cause in (Cause.CRASH_LOOP, Cause.CRON_JOB_FAILING)
+        summary = (
+            finding.summary
+            if quoted or has_exit_message
+            else f"{finding.summary}; it reports: {excerpt}{known_error.meaning}"
+        )
         return replace(
             finding,
-            summary=with_meaning(summary, Remedy.of(told.advice["remedy"])),
-            facts={**finding.facts, **told.advice},
+            summary=with_meaning(summary, Remedy.of(known_error.advice["remedy"])),
+            facts={**finding.facts, **known_error.advice},
         )
     if finding.cause is Cause.DEPENDENCY_SLOW and finding.facts.get("reason"):
-        helps = _OF_OUTSIDE.get(finding.facts["reason"], "").format(finding.facts.get("dependency", "it")[:80])
-        return replace(finding, facts={**finding.facts, "remedy": helps}) if helps and not finding.object else finding
-    found = lead_of(case, finding.about | _nodes(case, finding), _TELLS)
-    if found is None:
+        remedy = _EXTERNAL_HOST_REMEDIES.get(finding.facts["reason"], "").format(
+            finding.facts.get("dependency", "it")[:80]
+        )
+        return replace(finding, facts={**finding.facts, "remedy": remedy}) if remedy and not finding.object else finding
+    best = lead_of(case, finding.about | _get_node_refs(case, finding), _MIN_SCORE)
+    if best is None:
         return finding
     return replace(
         finding,
-        summary=f"{finding.summary}{_quoted(finding, found)}",
-        evidence=tuple(dict.fromkeys((*finding.evidence[:6], found.complaint.cited, *finding.evidence[6:]))),
-        facts={**finding.facts, "remedy": found.remedy},
+        summary=f"{finding.summary}{_format_quote(finding, best)}",
+        evidence=tuple(dict.fromkeys((*finding.evidence[:6], best.complaint.cited, *finding.evidence[6:]))),
+        facts={**finding.facts, "remedy": best.remedy},
     )
 
 
-def _known(finding: Finding) -> Told | None:
-    """The first of what it cites whose meaning is known."""
-    for cited in finding.evidence:
-        if (told := first_of(possible_in(cited.value.lower()), cited.value)) is not None:
-            return told
+def _find_known_error(finding: Finding) -> Told | None:
+    """Return the first known error among the finding's citations."""
+    for citation in finding.evidence:
+        if (match := first_of(possible_in(citation.value.lower()), citation.value)) is not None:
+            return match
     return None
 
 
-def _quoted(finding: Finding, found: Lead) -> str:
-    words = gist(found.complaint.words, _QUOTED)
-    about = found.complaint.about
-    who = "it" if about is None or about == finding.object else str(about)
-    return "" if words[:_KNOWN] in finding.summary else f"; {who} says: {words}"
+def _format_quote(finding: Finding, best: Lead) -> str:
+    excerpt = gist(best.complaint.words, _MAX_QUOTE_LENGTH)
+    about = best.complaint.about
+    source = "it" if about is None or about == finding.object else str(about)
+    return "" if excerpt[:_QUOTE_PREFIX_LENGTH] in finding.summary else f"; {source} reports: {excerpt}"
 
 
-def _nodes(case: Case, finding: Finding) -> frozenset[str]:
-    """Of its pods: what a node says may be why."""
+def _get_node_refs(case: Case, finding: Finding) -> frozenset[str]:
+    """Return the nodes that run the finding's pods, since a node error may be the cause."""
     pods = (pod for workload in case.workloads if workload.ref in finding.about for pod in workload.living)
     return frozenset(f"Node/{fields.text(pod, 'spec', 'nodeName')}" for pod in pods)

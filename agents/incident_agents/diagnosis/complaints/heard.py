@@ -1,4 +1,4 @@
-"""Whatever somebody says is wrong: lines of any log, conditions, warnings, what the kernel and other tools printed."""
+"""Collect error messages from logs, conditions, Warning events and the output of other tools."""
 
 from __future__ import annotations
 
@@ -25,23 +25,24 @@ from incident_commander.evidence.logs.transcript import Remark
 from incident_commander.evidence.trim import AUTOSCALER_SILENCE, event_time
 from incident_commander.ports import Object
 
-_STEMS = (
+_ERROR_KEYWORDS = (
     *("warn", "err", "fail", "fatal", "crit", "panic", "emerg", "severe", "exception", "abort", "denied", "forbidden"),
     *("refus", "reject", "not ", "n't ", "cannot", "unable", "invalid", "unknown", "missing", "already", "requir"),
     *("exceed", "exhaust", "limit", "full", "too ", "no longer", "deprecated", "outdated", "unsupported", "incompatib"),
     *("mismatch", "conflict", "expired", "skipping", "ignoring", "no such", "unexpected", "waiting for", "must "),
     "never",
 )
-"""One of them stands in whatever complains, in lower case."""
+"""Lower-case substrings that mark a line as a possible error."""
 _KLOG = re.compile(r"[EWF]\d{4} ")
-_WORDS, _LONGEST = 3, 300
-_OF_ONE_LOG, _OF_ALL = 40, 1500
-_NOTED = 400
-"""Lines of another tool's output that are looked at."""
+_MIN_WORDS, _MAX_MESSAGE_LENGTH = 3, 300
+_MAX_MESSAGES_PER_LOG, _MAX_MESSAGES = 40, 1500
+_MAX_CONDITIONS_PER_OBJECT = 3
+_MAX_NOTE_LINES = 400
+"""The limit for each file of tool output."""
 
 
 class Source(enum.StrEnum):
-    """Where it stands."""
+    """Where a message was found."""
 
     LOG = "log"
     CONDITION = "condition"
@@ -51,152 +52,183 @@ class Source(enum.StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Complaint:
-    """``about``: who says it of itself, or whom somebody says it of."""
+    """An error message. ``about`` is the object that logged it, or that it describes."""
 
     words: str
     source: Source
     cited: Citation
     about: TargetRef | None
     refs: frozenset[str]
-    """That object, what it belongs to, and all pods that say the same."""
+    """The object, its workload, and all pods that logged the same message."""
     level: Level = Level.UNKNOWN
     count: int = 1
     recency: float = 1.0
-    """How late it was said last: from 0 (over) to 1 (now)."""
+    """How recently it last occurred, from 0 (long ago) to 1 (now)."""
     before: float = 0.0
-    """How often an hour it was said before the last half-hour."""
+    """Occurrences per hour before the last 30 minutes."""
     now: float = 0.0
-    """How often since."""
+    """Occurrences per hour in the last 30 minutes."""
 
 
 @once
 def heard(case: Case) -> Iterator[Complaint]:
-    """All of them; what several pods of a workload say alike is one."""
-    found: dict[tuple[str, str], Complaint] = {}
-    for complaint in (*_of_logs(case), *_of_objects(case), *_of_events(case), *_of_notes(case)):
-        key = str(complaint.about), _SHAPE.sub("", complaint.words)[:120]
-        known = found.get(key)
-        if known is None and len(found) < _OF_ALL:
-            found[key] = complaint
-        elif known is not None:
-            later = max(known, complaint, key=lambda one: one.recency)
-            found[key] = replace(later, count=known.count + complaint.count, refs=known.refs | complaint.refs)
-    yield from found.values()
+    """Yield all error messages in the evidence, merging similar ones from pods of the same workload."""
+    merged: dict[tuple[str, str], Complaint] = {}
+    for complaint in (
+        *_collect_from_logs(case),
+        *_collect_from_conditions(case),
+        *_collect_from_events(case),
+        *_collect_from_notes(case),
+    ):
+        key = str(complaint.about), _VARIABLE_PARTS.sub("", complaint.words)[:120]
+        existing = merged.get(key)
+        if existing is None and len(merged) < _MAX_MESSAGES:
+            merged[key] = complaint
+        elif existing is not None:
+            later = max(existing, complaint, key=lambda item: item.recency)
+            merged[key] = replace(later, count=existing.count + complaint.count, refs=existing.refs | complaint.refs)
+    yield from merged.values()
 
 
-_SHAPE = re.compile(r"[\d\s]|\b[0-9a-f]{8,}\b|(?<=-)[a-z0-9]{5}\b")
+_VARIABLE_PARTS = re.compile(r"[\d\s]|\b[0-9a-f]{8,}\b|(?<=-)[a-z0-9]{5}\b")
 
 
-def _of_logs(case: Case) -> Iterator[Complaint]:
+def _collect_from_logs(case: Case) -> Iterator[Complaint]:
     for log in case.evidence.logs:
         pod = case.find(kinds.POD, log.namespace, log.pod)
         workload = case.workload_of(pod) if pod is not None else None
         about = workload.target if workload is not None else target_of(pod) if pod is not None else None
         refs = {f"Pod/{log.namespace}/{log.pod}"} | ({workload.ref} if workload is not None else set())
-        listened = case.listen(log)
-        told = [remark for remark in listened.holding(_STEMS) if _complains(remark)]
-        told += [remark for remark in listened.remarks if _KLOG.match(remark.line) and remark not in told]
-        told.sort(key=lambda remark: (-level_of(remark.line.encode("utf-8", "replace")), -remark.count))
-        for remark in told[:_OF_ONE_LOG]:
-            before, now = listened.pace(remark.places)
+        parsed = case.listen(log)
+        groups = [group for group in parsed.holding(_ERROR_KEYWORDS) if _is_informative(group)]
+        groups += [group for group in parsed.remarks if _KLOG.match(group.line) and group not in groups]
+        groups.sort(key=lambda group: (-level_of(group.line.encode("utf-8", "replace")), -group.count))
+        for group in groups[:_MAX_MESSAGES_PER_LOG]:
+            before, now = parsed.pace(group.places)
             yield Complaint(
-                words=gist(remark.line, _LONGEST),
+                words=gist(group.line, _MAX_MESSAGE_LENGTH),
                 source=Source.LOG,
-                cited=citing.of_log(log, remark.line),
+                cited=citing.of_log(log, group.line),
                 about=about,
                 refs=frozenset(refs),
-                level=level_of(remark.line.encode("utf-8", "replace")),
-                count=remark.count,
-                recency=listened.recency(remark.last),
+                level=level_of(group.line.encode("utf-8", "replace")),
+                count=group.count,
+                recency=parsed.recency(group.last),
                 before=before,
                 now=now,
             )
 
 
-def _complains(remark: Remark) -> bool:
+def _is_informative(remark: Remark) -> bool:
     line = remark.line
-    return not (empty(line) or wraps(line) or traced(line)) and len(line.split()) >= _WORDS
+    return not (empty(line) or wraps(line) or traced(line)) and len(line.split()) >= _MIN_WORDS
 
 
-def _of_objects(case: Case) -> Iterator[Complaint]:
+def _collect_from_conditions(case: Case) -> Iterator[Complaint]:
     for resource, objects in case.evidence.objects.items():
-        if resource in _NOT_ASKED or resource.endswith(f".{GROUP}"):
+        if resource in _SKIPPED_RESOURCES or resource.endswith(f".{GROUP}"):
             continue
         for obj in objects:
-            for remark in remarks(obj)[:_WORDS]:
+            for remark in remarks(obj)[:_MAX_CONDITIONS_PER_OBJECT]:
                 if remark.words and (not remark.works or remark.known):
-                    yield _said_of(obj, remark.words, Source.CONDITION, citing.of_object(obj, remark.path))
+                    yield _build_object_warning(obj, remark.words, Source.CONDITION, citing.of_object(obj, remark.path))
 
 
-_NOT_ASKED = frozenset({kinds.POD.resource, kinds.EVENT.resource, kinds.REPLICA_SET.resource})
-"""Their conditions say again what others say of them, or have words of their own."""
+_SKIPPED_RESOURCES = frozenset({kinds.POD.resource, kinds.EVENT.resource, kinds.REPLICA_SET.resource})
+"""Kinds whose conditions duplicate other sources or are handled separately."""
 
 
-_AT_EVERY_START = "InvalidDiskCapacity"
-"""Of a kubelet that asks before its runtime has figures: https://github.com/kubernetes/kubernetes/issues/106420."""
+_KUBELET_STARTUP_REASON = "InvalidDiskCapacity"
+"""Emitted at kubelet start, before runtime stats exist: https://github.com/kubernetes/kubernetes/issues/106420."""
 
 
-def _of_events(case: Case) -> Iterator[Complaint]:
+def _collect_from_events(case: Case) -> Iterator[Complaint]:
     for event in case.evidence.of(kinds.EVENT):
-        about = fields.mapping(event, "involvedObject")
-        own = fields.text(about, "apiVersion").startswith(f"{GROUP}/")
-        if event.get("type") != "Warning" or event.get("reason") == _AT_EVERY_START or own or not case.is_fresh(event):
+        involved = fields.mapping(event, "involvedObject")
+        is_operator_event = fields.text(involved, "apiVersion").startswith(f"{GROUP}/")
+        if (
+            event.get("type") != "Warning"
+            or event.get("reason") == _KUBELET_STARTUP_REASON
+            or is_operator_event
+            or not case.is_fresh(event)
+        ):
             continue
-        kind, place, name = (fields.text(about, key) for key in ("kind", "namespace", "name"))
-        known = kinds.kind_named(kind)
-        obj = case.find(known, place, name) if known is not None else None
-        words = clean_line(fields.text(event, "message"))[:_LONGEST]
-        if CONTAINER_ENDED.search(words) or (known is kinds.POD and obj is not None and _outlived(case, obj, event)):
+        kind, namespace, name = (fields.text(involved, key) for key in ("kind", "namespace", "name"))
+        known_kind = kinds.kind_named(kind)
+        obj = case.find(known_kind, namespace, name) if known_kind is not None else None
+        message = clean_line(fields.text(event, "message"))[:_MAX_MESSAGE_LENGTH]
+        if CONTAINER_ENDED.search(message) or (
+            known_kind is kinds.POD and obj is not None and _is_resolved_startup_event(case, obj, event)
+        ):
             continue
-        if known is kinds.HORIZONTAL_POD_AUTOSCALER and obj is not None and _scales_again(case, obj, event):
+        if (
+            known_kind is kinds.HORIZONTAL_POD_AUTOSCALER
+            and obj is not None
+            and _has_autoscaler_recovered(case, obj, event)
+        ):
             continue
         count = fields.integer(event, "count") or fields.integer(event, "series", "count") or 1
         if obj is None:
-            ref = "/".join(filter(None, (kind, place, name)))
-            yield Complaint(words, Source.EVENT, citing.of_event(event), None, frozenset({ref}), Level.WARN, count)
+            ref = "/".join(filter(None, (kind, namespace, name)))
+            yield Complaint(message, Source.EVENT, citing.of_event(event), None, frozenset({ref}), Level.WARN, count)
         else:
-            yield replace(_said_of(case.topology.top(obj), words, Source.EVENT, citing.of_event(event)), count=count)
+            yield replace(
+                _build_object_warning(case.topology.top(obj), message, Source.EVENT, citing.of_event(event)),
+                count=count,
+            )
 
 
-def _outlived(case: Case, pod: Object, event: Object) -> bool:
-    """Whether it is of the start of a pod that is ready: its containers were started later, and never again."""
-    if fields.condition(pod, "Ready").get("status") != "True" or any(one.restarts for one in pods.containers(pod)):
+def _is_resolved_startup_event(case: Case, pod: Object, event: Object) -> bool:
+    """Return True if the event predates the successful start of a ready pod that has never restarted."""
+    if fields.condition(pod, "Ready").get("status") != "True" or any(
+        container.restarts for container in pods.containers(pod)
+    ):
         return False
-    told = [fields.parse_moment(event_time(started)) for started in case.events(pod, "Started")]
-    told += [fields.moment(one.status, "state", "running", "startedAt") for one in pods.containers(pod)]
+    start_times = [fields.parse_moment(event_time(started)) for started in case.events(pod, "Started")]
+    start_times += [
+        fields.moment(container.status, "state", "running", "startedAt") for container in pods.containers(pod)
+    ]
     at = fields.parse_moment(event_time(event))
-    return at is not None and any(started is not None and started > at for started in told)
+    return at is not None and any(started is not None and started > at for started in start_times)
 
 
-def _scales_again(case: Case, autoscaler: Object, event: Object) -> bool:
-    """Whether a warning is history: it was not repeated, and the autoscaler shows no trouble now."""
-    fails = any(fields.condition(autoscaler, one).get("status") == "False" for one in ("AbleToScale", "ScalingActive"))
+def _has_autoscaler_recovered(case: Case, autoscaler: Object, event: Object) -> bool:
+    """Return True if the warning has not recurred and the autoscaler's conditions are healthy."""
+    fails = any(
+        fields.condition(autoscaler, name).get("status") == "False" for name in ("AbleToScale", "ScalingActive")
+    )
     at = fields.parse_moment(event_time(event))
     return not fails and at is not None and case.now - at > AUTOSCALER_SILENCE
 
 
-def _said_of(obj: Object, words: str, source: Source, cited: Citation) -> Complaint:
-    return Complaint(words, source, cited, target_of(obj), frozenset({reference(obj)}), Level.WARN)
+def _build_object_warning(obj: Object, message: str, source: Source, citation: Citation) -> Complaint:
+    return Complaint(message, source, citation, target_of(obj), frozenset({reference(obj)}), Level.WARN)
 
 
-def _of_notes(case: Case) -> Iterator[Complaint]:
+def _collect_from_notes(case: Case) -> Iterator[Complaint]:
     for note in case.evidence.notes:
-        for line in note.lines[:_NOTED]:
+        for line in note.lines[:_MAX_NOTE_LINES]:
             low = line.lower()
-            if len(line.split()) >= _WORDS and any(stem in low for stem in _STEMS) and not line.startswith(_NO_WORDS):
-                node = _node(case, note, line)
+            if (
+                len(line.split()) >= _MIN_WORDS
+                and any(stem in low for stem in _ERROR_KEYWORDS)
+                and not line.startswith(_NON_MESSAGE_PREFIXES)
+            ):
+                node = _find_node(case, note, line)
                 about = target_of(node) if node is not None else None
                 refs = frozenset({reference(node)}) if node is not None else frozenset[str]()
                 level = level_of(line.encode("utf-8", "replace"))
-                yield Complaint(gist(line, _LONGEST), Source.NOTE, citing.of_note(note, line), about, refs, level)
+                yield Complaint(
+                    gist(line, _MAX_MESSAGE_LENGTH), Source.NOTE, citing.of_note(note, line), about, refs, level
+                )
 
 
-_NO_WORDS = ("$", "#", "|", "+", "\u276f", ">")
-"""How commands, remarks and tables begin."""
+_NON_MESSAGE_PREFIXES = ("$", "#", "|", "+", "\u276f", ">")
+"""Prefixes of shell prompts, comments and table rows."""
 
 
-def _node(case: Case, note: Note, line: str) -> Object | None:
-    """Whose kernel or service says it: the host stands before a line of a journal, or in the name of the file."""
+def _find_node(case: Case, note: Note, line: str) -> Object | None:
+    """Return the node named in the journal line's prefix or in the file name."""
     for node in case.evidence.of(kinds.NODE):
         name = fields.name(node)
         if name in note.name or f" {name} " in line[:80]:

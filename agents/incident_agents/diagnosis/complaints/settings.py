@@ -1,4 +1,4 @@
-"""The setting that a complaint speaks of, found in the configuration of who complains."""
+"""Find the setting that an error message refers to in the workload's configuration."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from incident_commander.evidence.redaction.settings import is_harmless
 
 _WORD = re.compile(r"[A-Za-z][a-z]+|[A-Z]{2,}|\d{2,}")
 _VALUE = re.compile(r"""(?<=['"`(= ])[\w./:-]{3,}(?=['"`), ]|$)""")
-_SEARCHED, _LONGEST = 400, 160
-_ENOUGH = 3
-"""A value that is quoted, with a word of its name; or three words of a name."""
-_COMMON = frozenset(
+_MAX_FILE_LINES, _LONGEST = 400, 160
+_MIN_MATCH_SCORE = 3
+"""Reached by a quoted value plus one word of the setting's name, or by three words of the name."""
+_STOP_WORDS = frozenset(
     {
         "the",
         "and",
@@ -54,25 +54,25 @@ _COMMON = frozenset(
 
 
 def setting(case: Case, workload: Workload, said: str) -> str:
-    """Where it stands and what it says; empty where nothing is clearly meant."""
-    words = _words(said)
+    """Describe the setting that best matches the message, or return an empty string if none clearly does."""
+    words = _tokenise(said)
     values = {value.lower() for value in _VALUE.findall(said) if not value.isalpha() or len(value) > 3}
-    best, found = _ENOUGH - 1, ""
-    for place, name, value in _settings(case, workload):
-        same = 2 if value and value.lower() in values else 0
-        weight = same + len(_words(name) & words)
-        if weight > best and (same or len(_words(name)) <= weight + 1):
-            shown = f"{name}={value}" if value and is_harmless(name, value) else name
-            best, found = weight, f"{citing.spoken(shown)[:_LONGEST]} in {place}"
-    return found
+    best_score, description = _MIN_MATCH_SCORE - 1, ""
+    for location, name, value in _settings(case, workload):
+        value_score = 2 if value and value.lower() in values else 0
+        score = value_score + len(_tokenise(name) & words)
+        if score > best_score and (value_score or len(_tokenise(name)) <= score + 1):
+            label = f"{name}={value}" if value and is_harmless(name, value) else name
+            best_score, description = score, f"{citing.spoken(label)[:_LONGEST]} in {location}"
+    return description
 
 
-def _words(text: str) -> set[str]:
-    return {word.lower() for word in _WORD.findall(text)} - _COMMON
+def _tokenise(text: str) -> set[str]:
+    return {word.lower() for word in _WORD.findall(text)} - _STOP_WORDS
 
 
 def _settings(case: Case, workload: Workload) -> Iterator[tuple[str, str, str]]:
-    """Where it stands, its name, its value."""
+    """Yield the location, name and value of each environment variable, argument and ConfigMap entry."""
     spec = fields.mapping(workload.object, "spec", "template", "spec") or fields.mapping(workload.object, "spec")
     for container in fields.items(spec, "containers"):
         name = fields.text(container, "name")
@@ -84,11 +84,11 @@ def _settings(case: Case, workload: Workload) -> Iterator[tuple[str, str, str]]:
     for source in files(case, workload):
         for key, text in fields.strings(source, "data").items():
             yield f"ConfigMap {fields.name(source)}", key, text if "\n" not in text else ""
-            for line in text.split("\n")[:_SEARCHED] if "\n" in text else ():
-                if (found := _LINE.match(line)) is not None:
-                    yield f"{key} of ConfigMap {fields.name(source)}", found["name"], found["value"]
+            for line in text.split("\n")[:_MAX_FILE_LINES] if "\n" in text else ():
+                if (match := _SETTING_LINE.match(line)) is not None:
+                    yield f"{key} of ConfigMap {fields.name(source)}", match["name"], match["value"]
 
 
-_LINE = re.compile(
+_SETTING_LINE = re.compile(
     r"""\s*(?:set )?["']?(?P<name>[A-Za-z][\w.-]{2,80})["']?\s*[:=\s]\s*["']?(?P<value>[^"'#;]{0,200}?)["']?[;,]?\s*$"""
 )

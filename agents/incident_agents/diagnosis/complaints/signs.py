@@ -1,4 +1,4 @@
-"""What speaks for a complaint and what against it: its words, its time, and how near it is to what suffers."""
+"""Features ("signs") that score an error message: its wording, timing and proximity to the affected workloads."""
 
 from __future__ import annotations
 
@@ -20,12 +20,12 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs import Level
 
 FILE = Path(__file__).with_name("signs.toml")
-_OFTEN = 3
-_ENDS, _NOW = 0.5, 0.9
-_STEADY = 0.5
-_NAMES = re.compile(r"[a-z0-9][\w.-]{3,}[a-z0-9]", re.IGNORECASE)
+_MIN_REPEATS = 3
+_MAX_STOPPED_RECENCY, _MIN_ONGOING_RECENCY = 0.5, 0.9
+_STEADY_RATE_RATIO = 0.5
+_IDENTIFIER = re.compile(r"[a-z0-9][\w.-]{3,}[a-z0-9]", re.IGNORECASE)
 _CAMEL = re.compile(r"(?<=[a-z])(?=[A-Z])")
-_EVERYWHERE = frozenset(
+_STOP_WORDS = frozenset(
     {
         "kubernetes",
         "prometheus",
@@ -43,30 +43,30 @@ _EVERYWHERE = frozenset(
 
 @cache
 def weights() -> Mapping[str, float]:
-    """By sign; one that is not there counts nothing."""
+    """Return the weight of each feature. Unlisted features have weight 0."""
     return {name: float(weight) for name, weight in tomllib.loads(FILE.read_text(encoding="utf-8"))["weights"].items()}
 
 
 @cache
-def _patterns() -> Mapping[str, re.Pattern[str]]:
-    words = tomllib.loads(FILE.read_text(encoding="utf-8"))["words"]
-    return {name: re.compile(pattern, re.IGNORECASE) for name, pattern in words.items()}
+def _load_patterns() -> Mapping[str, re.Pattern[str]]:
+    patterns = tomllib.loads(FILE.read_text(encoding="utf-8"))["words"]
+    return {name: re.compile(pattern, re.IGNORECASE) for name, pattern in patterns.items()}
 
 
 def weigh(signs: frozenset[str]) -> float:
-    """Above 0 it stands out."""
-    known = weights()
-    return sum(known.get(sign, 0.0) for sign in signs)
+    """Return the sum of the features' weights. A positive score marks a relevant message."""
+    by_feature = weights()
+    return sum(by_feature.get(sign, 0.0) for sign in signs)
 
 
 def signs(case: Case, complaint: Complaint) -> frozenset[str]:
-    """All that can be said of one."""
-    return frozenset(_signs(case, complaint))
+    """Return all features of an error message."""
+    return frozenset(_iter_features(case, complaint))
 
 
-def _signs(case: Case, complaint: Complaint) -> Iterator[str]:
+def _iter_features(case: Case, complaint: Complaint) -> Iterator[str]:
     yield "stands"
-    yield from (name for name, pattern in _patterns().items() if pattern.search(complaint.words))
+    yield from (name for name, pattern in _load_patterns().items() if pattern.search(complaint.words))
     if advice_about(complaint.words):
         yield "known"
     yield f"in-{complaint.source}"
@@ -74,30 +74,30 @@ def _signs(case: Case, complaint: Complaint) -> Iterator[str]:
         yield {Level.ERROR: "error", Level.FATAL: "fatal", Level.WARN: "warning", Level.UNKNOWN: "no-level"}.get(
             complaint.level, "calm"
         )
-        if complaint.recency < _ENDS:
+        if complaint.recency < _MAX_STOPPED_RECENCY:
             yield "over"
-        elif complaint.recency >= _NOW:
+        elif complaint.recency >= _MIN_ONGOING_RECENCY:
             yield "lasts"
         if complaint.before:
-            yield "steady" if complaint.now < complaint.before / _STEADY else "rises"
-    if complaint.count >= _OFTEN:
+            yield "steady" if complaint.now < complaint.before / _STEADY_RATE_RATIO else "rises"
+    if complaint.count >= _MIN_REPEATS:
         yield "often"
-    if _alone(case, complaint):
+    if _is_from_single_replica(case, complaint):
         yield "one-of-several"
-    yield from _near(case, complaint)
+    yield from _iter_proximity_features(case, complaint)
 
 
-def _near(case: Case, complaint: Complaint) -> Iterator[str]:
-    suffering = sufferers(case)
-    if complaint.refs & suffering:
+def _iter_proximity_features(case: Case, complaint: Complaint) -> Iterator[str]:
+    affected = sufferers(case)
+    if complaint.refs & affected:
         yield "of-sufferer"
-    elif complaint.refs & _beside(case):
+    elif complaint.refs & _get_adjacent_refs(case):
         yield "of-neighbour"
-    if told(case) & {word.lower() for word in _NAMES.findall(complaint.words)}:
+    if told(case) & {word.lower() for word in _IDENTIFIER.findall(complaint.words)}:
         yield "names-sufferer"
-    if complaint.about is not None and _words(complaint.about.name) & _called(case):
+    if complaint.about is not None and _tokenise(complaint.about.name) & _get_alert_words(case):
         yield "alert-names-it"
-    if suffering:
+    if affected:
         yield "felt"
     if unexplained(case):
         yield "alerted"
@@ -105,51 +105,54 @@ def _near(case: Case, complaint: Complaint) -> Iterator[str]:
         yield "pasted"
 
 
-def _alone(case: Case, complaint: Complaint) -> bool:
-    """Whether one pod says it, and others of its workload, whose logs were read as well, do not."""
+def _is_from_single_replica(case: Case, complaint: Complaint) -> bool:
+    """Return True if only one of the workload's pods logged the message, although several logs were read."""
     workload = case.by_ref.get(str(complaint.about)) if complaint.source is Source.LOG else None
     if workload is None:
         return False
-    heard_of = [ref for pod in workload.living if any(case.logs(pod)) for ref in (reference(pod),)]
-    return len(heard_of) > 1 and sum(ref in complaint.refs for ref in heard_of) == 1
+    pods_with_logs = [ref for pod in workload.living if any(case.logs(pod)) for ref in (reference(pod),)]
+    return len(pods_with_logs) > 1 and sum(ref in complaint.refs for ref in pods_with_logs) == 1
 
 
-def _words(text: str) -> frozenset[str]:
-    return frozenset(word for word in re.split(r"[^a-z]+", text.lower()) if len(word) > 3) - _EVERYWHERE
+def _tokenise(text: str) -> frozenset[str]:
+    return frozenset(word for word in re.split(r"[^a-z]+", text.lower()) if len(word) > 3) - _STOP_WORDS
 
 
 @once
-def _called(case: Case) -> frozenset[str]:
-    """Words of the alerts' names and labels."""
+def _get_alert_words(case: Case) -> frozenset[str]:
+    """Return the words in the names and labels of the unexplained alerts."""
     texts = [text for alert in unexplained(case) for text in (_CAMEL.sub(" ", alert.name), *alert.labels.values())]
-    return frozenset().union(*map(_words, texts))
+    return frozenset().union(*map(_tokenise, texts))
 
 
 @once
 def sufferers(case: Case) -> frozenset[str]:
-    """Who is not well, is alerted about or asked about; and who fails much, if those call it or there are none."""
-    found = {w.ref for w, _ in case.sick} | {w.ref for alert, w in alerted(case) if explanation(case, alert) is None}
-    found |= case.target_refs | {w.ref for w in case.workloads if w.health.healthy is False}
-    called = frozenset[str]().union(*(calls(case).get(ref, frozenset()) for ref in found))
-    failed = (w.ref for w in case.workloads if not found or w.ref in called)
-    return frozenset(found | {ref for ref in failed if failing(case, case.by_ref[ref]) is not None})
+    """Return references of the target and of all unhealthy or alerting workloads.
+
+    Workloads with a high error rate are included if one of those calls them, or if there are no others.
+    """
+    affected = {w.ref for w, _ in case.sick} | {w.ref for alert, w in alerted(case) if explanation(case, alert) is None}
+    affected |= case.target_refs | {w.ref for w in case.workloads if w.health.healthy is False}
+    dependencies = frozenset[str]().union(*(calls(case).get(ref, frozenset()) for ref in affected))
+    candidates = (w.ref for w in case.workloads if not affected or w.ref in dependencies)
+    return frozenset(affected | {ref for ref in candidates if failing(case, case.by_ref[ref]) is not None})
 
 
 @once
-def _beside(case: Case) -> frozenset[str]:
-    """Whom those call, and the nodes that they are on."""
-    suffering, known = sufferers(case), calls(case)
+def _get_adjacent_refs(case: Case) -> frozenset[str]:
+    """Return the dependencies and nodes of the affected workloads."""
+    affected, call_graph = sufferers(case), calls(case)
     nodes = {
-        f"Node/{fields.text(pod, 'spec', 'nodeName')}" for w in case.workloads if w.ref in suffering for pod in w.living
+        f"Node/{fields.text(pod, 'spec', 'nodeName')}" for w in case.workloads if w.ref in affected for pod in w.living
     }
-    return frozenset(nodes).union(*(known.get(ref, frozenset()) for ref in suffering))
+    return frozenset(nodes).union(*(call_graph.get(ref, frozenset()) for ref in affected))
 
 
 @once
 def told(case: Case) -> frozenset[str]:
-    """Names in what the alerts say: hosts, queues, routes."""
-    found = set[str]()
+    """Return the identifiers in the unexplained alerts, such as hosts, queues and routes."""
+    identifiers = set[str]()
     for alert in unexplained(case):
-        said = (*alert.labels.values(), *alert.annotations.values())
-        found |= {word.lower() for text in said for word in _NAMES.findall(text)}
-    return frozenset(word for word in found - _EVERYWHERE if not word.isalpha() or len(word) > 5)
+        texts = (*alert.labels.values(), *alert.annotations.values())
+        identifiers |= {word.lower() for text in texts for word in _IDENTIFIER.findall(text)}
+    return frozenset(word for word in identifiers - _STOP_WORDS if not word.isalpha() or len(word) > 5)

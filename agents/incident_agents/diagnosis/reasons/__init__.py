@@ -1,1 +1,1 @@
-"""Why the object of a hypothesis does not do its work: the blame is followed from one object to the next."""
+"""Underlying reasons for a finding, traced from one object to the next."""

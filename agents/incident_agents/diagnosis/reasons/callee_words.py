@@ -1,4 +1,4 @@
-"""Who is ready, and fails his callers, says why in his own log; sometimes he names who is in his way."""
+"""Explain a dependency that is ready but fails requests, using its own log."""
 
 from __future__ import annotations
 
@@ -15,27 +15,26 @@ from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.heads import level_in
 from incident_commander.evidence.logs.levels import Level
 
-_LONGEST = 220
-"""Characters of what he says."""
+_MAX_QUOTE_LENGTH = 220
 
 
 def callee_words(case: Case, finding: Finding) -> Reason | None:
-    """The error that he logs most; a Job that it names, and that is running, is blamed."""
+    """Return the dependency's most frequent error. If it names a running Job, attribute the failure to that Job."""
     callee = case.by_ref.get(str(finding.object)) if finding.cause is Cause.DEPENDENCY_DOWN else None
-    fails = failing(case, callee) if callee is not None and callee.ready else None
-    cited = next((one for one in fails.said if level_in(one.value) >= Level.ERROR), None) if fails else None
-    if callee is None or cited is None:
+    failures = failing(case, callee) if callee is not None and callee.ready else None
+    citation = next((line for line in failures.said if level_in(line.value) >= Level.ERROR), None) if failures else None
+    if callee is None or citation is None:
         return None
-    words = f"{callee.name} says: {gist(cited.value, _LONGEST)}"
+    summary = f"{callee.name} reports: {gist(citation.value, _MAX_QUOTE_LENGTH)}"
     jobs = (w for w in case.workloads if w.kind in ("Job", "CronJob") and w.namespace == callee.namespace)
-    job = next((w for w in jobs if w.ready and _names(cited.value, w)), None)
+    job = next((w for w in jobs if w.ready and _mentions_job(citation.value, w)), None)
     if job is None:
-        return Reason(words, (cited,), sure=False)
-    remedy = f"Let {job.short} finish, or stop it if its work can be done again later: {callee.name} waits for it."
-    return Reason(words, (cited,), remedy, job)
+        return Reason(summary, (citation,), sure=False)
+    remedy = f"Let {job.short} finish, or stop it if it can be rerun later. It is blocking {callee.name}."
+    return Reason(summary, (citation,), remedy, job)
 
 
-def _names(line: str, job: Workload) -> bool:
-    """By a pod's name, or by its own where that is no word of the language."""
-    own = "-" in job.name and re.search(rf"(?<![\w-]){re.escape(job.name)}(?![\w-])", line) is not None
-    return own or any(fields.name(pod) in line for pod in job.ready)
+def _mentions_job(line: str, job: Workload) -> bool:
+    """Return True if the line names one of the Job's pods, or the Job if its name is hyphenated (not a plain word)."""
+    has_job_name = "-" in job.name and re.search(rf"(?<![\w-]){re.escape(job.name)}(?![\w-])", line) is not None
+    return has_job_name or any(fields.name(pod) in line for pod in job.ready)

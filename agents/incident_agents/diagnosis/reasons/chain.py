@@ -1,4 +1,4 @@
-"""Follows the blame to its end: whoever is named is asked in turn what is wrong with him, and what changed there."""
+"""Build the cause chain of a finding: the underlying reason, the change that preceded it, and the impact."""
 
 from __future__ import annotations
 
@@ -29,75 +29,87 @@ from incident_commander.api.causes.facts import KNOWN
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import gist
 
-_EFFECT = 160
-"""Characters of what it leads to."""
+_MAX_IMPACT_LENGTH = 160
 
 
 def followed(case: Case, ranked: Sequence[Finding]) -> list[Finding]:
-    """The same, in their order and as sure as before; those that nothing explains tell what is behind them."""
-    return [_deeper(case, one, ranked) if one.confidence >= BAR and not one.explained_by else one for one in ranked]
+    """Add the cause chain to each confident root finding. Order and confidence are unchanged."""
+    return [
+        _add_cause_chain(case, finding, ranked) if finding.confidence >= BAR and not finding.explained_by else finding
+        for finding in ranked
+    ]
 
 
-def _deeper(case: Case, finding: Finding, others: Sequence[Finding]) -> Finding:
-    reasons = list(_reasons(case, finding, others))[::-1]
-    before = _before(case, finding) if not reasons else None
+def _add_cause_chain(case: Case, finding: Finding, others: Sequence[Finding]) -> Finding:
+    reasons = list(_iter_reasons(case, finding, others))[::-1]
+    prior_change = _find_prior_change(case, finding) if not reasons else None
     summary = (
         with_meaning(finding.summary, Remedy.of(finding.facts.get("remedy", ""))) if not reasons else finding.summary
     )
     if reasons:
         finding = replace(finding, reason_is_guess=not all(reason.sure for reason in reasons))
         chain = "; ".join(with_meaning(reason.words, Remedy.of(reason.remedy)) for reason in reasons)
-        summary = f"{chain}; {'probably ' if finding.reason_is_guess else ''}therefore {summary}"
-    if before is not None:
-        summary = f"{summary}; before that, {before.words}"
-    if effect := _effect(finding, others):
-        summary = f"{summary}; therefore {effect}"
+        summary = f"{chain}; {'probably ' if finding.reason_is_guess else ''}as a result, {summary}"
+    if prior_change is not None:
+        summary = f"{summary}; before that, {prior_change.words}"
+    if effect := _describe_impact(finding, others):
+        summary = f"{summary}; impact: {effect}"
     facts = dict(finding.facts)
-    helps = next((r.remedy for r in reasons if r.remedy), "") or ("" if "remedy" in facts else _known(finding, others))
-    back = facts.get("recentRollout") == "true" and "servedRevision" in facts and "remedy" not in facts
-    if back and any(reason.lasting for reason in reasons):
-        facts["lasting"] = truncate_fact(helps)
-    elif helps and "remedy" in KNOWN[finding.cause]:
-        facts["remedy"] = truncate_fact(helps)
+    remedy = next((r.remedy for r in reasons if r.remedy), "") or ("" if "remedy" in facts else _known(finding, others))
+    can_roll_back = facts.get("recentRollout") == "true" and "servedRevision" in facts and "remedy" not in facts
+    if can_roll_back and any(reason.lasting for reason in reasons):
+        facts["lasting"] = truncate_fact(remedy)
+    elif remedy and "remedy" in KNOWN[finding.cause]:
+        facts["remedy"] = truncate_fact(remedy)
         finding = replace(finding, takes_back=False)
     cited = [cited for reason in reasons for cited in reason.evidence]
-    own = [*finding.evidence, *(before.evidence if before is not None else ())]
-    return replace(finding, summary=summary, evidence=tuple(dict.fromkeys((*cited, *own))), facts=facts)
+    existing = [*finding.evidence, *(prior_change.evidence if prior_change is not None else ())]
+    return replace(finding, summary=summary, evidence=tuple(dict.fromkeys((*cited, *existing))), facts=facts)
 
 
 def _known(finding: Finding, effects: Sequence[Finding]) -> str:
-    """What helps by an effect that names it; of a store, by one that rests on the same words."""
-    if (naming := _naming(finding, effects)) is not None:
-        return naming.facts.get("remedy", "")
+    """Return the remedy of an effect that mentions the object, reports its full volume, or cites its database
+    error.
+    """
+    if (mention := _find_mention(finding, effects)) is not None:
+        return mention.facts.get("remedy", "")
     if finding.cause is Cause.VOLUME_FULL:
-        own = (one for one in effects if one.cause is Cause.APPLICATION_ERROR and one.about & finding.about)
-        return next((helps for one in own if Remedy.of(helps := one.facts.get("remedy", "")).expands_volume), "")
+        errors = (
+            effect for effect in effects if effect.cause is Cause.APPLICATION_ERROR and effect.about & finding.about
+        )
+        return next(
+            (remedy for effect in errors if Remedy.of(remedy := effect.facts.get("remedy", "")).expands_volume), ""
+        )
     if finding.cause not in CAUSES.values():
         return ""
-    said = {one.value for one in finding.evidence if one.kind is CitationKind.LOG}
-    heard = (one for one in effects if finding.key in one.explained_by and said & {c.value for c in one.evidence})
-    told = (one.facts.get("remedy", "") for one in heard if one.cause is not Cause.CRASH_AFTER_ROLLOUT)
-    return next(filter(None, told), "")
+    lines = {effect.value for effect in finding.evidence if effect.kind is CitationKind.LOG}
+    matching = (
+        effect
+        for effect in effects
+        if finding.key in effect.explained_by and lines & {c.value for c in effect.evidence}
+    )
+    remedies = (effect.facts.get("remedy", "") for effect in matching if effect.cause is not Cause.CRASH_AFTER_ROLLOUT)
+    return next(filter(None, remedies), "")
 
 
-def _naming(finding: Finding, effects: Sequence[Finding]) -> Finding | None:
-    """Who says what is wrong with it, where it says no more itself than that something is."""
+def _find_mention(finding: Finding, effects: Sequence[Finding]) -> Finding | None:
+    """Return a finding whose error mentions this finding's object, if this finding is only a generic failure."""
     if finding.cause not in (Cause.APP_NOT_ANSWERING, Cause.CRASH_LOOP):
         return None
-    return next((one for one in effects if str(finding.object) in one.blames), None)
+    return next((effect for effect in effects if str(finding.object) in effect.blames), None)
 
 
-def _before(case: Case, finding: Finding) -> Reason | None:
-    """What changed last at whoever uses something up, where nobody knows why: a person looks there first."""
-    users = [case.by_ref[ref] for ref in sorted(finding.about) if ref in case.by_ref]
-    known = finding.facts.get("remedy") or finding.facts.get("recentRollout") == "true"
-    if known or not finding.cause.record.used_up or len(users) != 1:
+def _find_prior_change(case: Case, finding: Finding) -> Reason | None:
+    """Return the last change to a workload that exhausted a resource for no known reason."""
+    workloads = [case.by_ref[ref] for ref in sorted(finding.about) if ref in case.by_ref]
+    is_explained = finding.facts.get("remedy") or finding.facts.get("recentRollout") == "true"
+    if is_explained or not finding.cause.record.used_up or len(workloads) != 1:
         return None
-    return changed(case, users[0]) if len(users[0].revisions) > 1 else None
+    return changed(case, workloads[0]) if len(workloads[0].revisions) > 1 else None
 
 
-def _reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> Iterator[Reason]:
-    """The nearest first."""
+def _iter_reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> Iterator[Reason]:
+    """Yield the underlying reasons for a finding, the most direct first."""
     reason = (
         slip(case, finding)
         or added(case, finding)
@@ -108,7 +120,7 @@ def _reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> Iterato
         or filler(case, finding)
         or own_words(case, finding)
         or callee_words(case, finding)
-        or (unknown_words(case, finding) if _naming(finding, others) is None else None)
+        or (unknown_words(case, finding) if _find_mention(finding, others) is None else None)
     )
     if reason is not None:
         yield reason
@@ -116,13 +128,18 @@ def _reasons(case: Case, finding: Finding, others: Sequence[Finding]) -> Iterato
             yield change
 
 
-def _effect(finding: Finding, others: Sequence[Finding]) -> str:
-    """What others say of the same object, which does not do its work: the reason why anybody was called."""
-    if (naming := _naming(finding, others)) is not None:
-        words = naming.quote or naming.summary.partition(": ")[2] or naming.summary
-        known = first_of(possible_in(words.lower()), words)
-        return f"{naming.object} says {gist(words, _EFFECT, about=known.said.re if known is not None else None)}"
-    own = {str(finding.object)} | {ref for ref in finding.about if ref.startswith("Service/")}
-    found = (one for one in others if finding.key in one.explained_by and one.depends_on & own)
-    said = next((one.summary for one in found if one.object != finding.object or one.about - finding.about), "")
-    return gist(said.partition(": ")[0], _EFFECT) if said else ""
+def _describe_impact(finding: Finding, others: Sequence[Finding]) -> str:
+    """Describe the finding's impact on another object, or return an empty string."""
+    if (mention := _find_mention(finding, others)) is not None:
+        message = mention.quote or mention.summary.partition(": ")[2] or mention.summary
+        match = first_of(possible_in(message.lower()), message)
+        return (
+            f"{mention.object} reports: "
+            f"{gist(message, _MAX_IMPACT_LENGTH, about=match.said.re if match is not None else None)}"
+        )
+    refs = {str(finding.object)} | {ref for ref in finding.about if ref.startswith("Service/")}
+    effects = (other for other in others if finding.key in other.explained_by and other.depends_on & refs)
+    summary = next(
+        (other.summary for other in effects if other.object != finding.object or other.about - finding.about), ""
+    )
+    return gist(summary.partition(": ")[0], _MAX_IMPACT_LENGTH) if summary else ""

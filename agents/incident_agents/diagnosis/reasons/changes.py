@@ -1,4 +1,4 @@
-"""What changed last at a workload before others suffered from it: its template, or a ConfigMap that it reads."""
+"""Find the last change to a workload's template or ConfigMaps before the symptom began."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from incident_commander.evidence.authors import last_alteration, tool
 from incident_commander.ports import Object
 
 LATELY = timedelta(days=2)
-"""What fills up, or wears somebody out, may take so long to be felt."""
+"""Gradual resource exhaustion can take this long to show."""
 
 
 class Change(NamedTuple):
-    """``words`` are a clause about the workload."""
+    """A change to a workload. ``words`` describes it as a clause for a summary."""
 
     at: datetime
     words: str
@@ -28,42 +28,51 @@ class Change(NamedTuple):
 
 
 def changed(case: Case, workload: Workload) -> Reason | None:
-    """The last one, where it is recent."""
+    """Return the workload's last recent change as a reason, or None."""
     last = last_change(case, workload)
     return Reason(last.words, (last.cited,)) if last is not None else None
 
 
 def last_change(case: Case, workload: Workload) -> Change | None:
-    """The last one before the trouble began."""
+    """Return the workload's last change in the two days before the symptom began, or None."""
     began = case.symptom_at or case.now
-    found = (one for one in (*_edits(case, workload), *_releases(case, workload)) if began - LATELY <= one.at <= began)
-    return max(found, key=lambda one: one.at, default=None)
+    recent = (
+        change
+        for change in (*_iter_config_edits(case, workload), *_iter_rollouts(case, workload))
+        if began - LATELY <= change.at <= began
+    )
+    return max(recent, key=lambda change: change.at, default=None)
 
 
-def _edits(case: Case, workload: Workload) -> Iterator[Change]:
+def _iter_config_edits(case: Case, workload: Workload) -> Iterator[Change]:
     for source in files(case, workload):
         if (edit := last_alteration(source)) is not None:
-            words = f"{tool(edit.by)} changed {_named(source)}, which {workload.short} reads, {ago(case, edit.at)}"
-            yield Change(edit.at, words, citing.of_object(source, edit.path))
+            description = (
+                f"{tool(edit.by)} changed {_format_config_map(source)}, which {workload.short} reads, "
+                f"{ago(case, edit.at)}"
+            )
+            yield Change(edit.at, description, citing.of_object(source, edit.path))
 
 
-def _releases(case: Case, workload: Workload) -> Iterator[Change]:
+def _iter_rollouts(case: Case, workload: Workload) -> Iterator[Change]:
     newest = workload.revisions[0] if workload.revisions else None
     if newest is not None and newest.since is not None:
         image = workload.image.rpartition("/")[2]
-        what = f"the newest revision of {workload.short} ({image})" if len(workload.revisions) > 1 else workload.short
-        cited = citing.of_object(newest.source, "metadata.creationTimestamp")
-        yield Change(newest.since, f"{what} came {ago(case, newest.since)}", cited)
+        subject = (
+            f"the newest revision of {workload.short} ({image})" if len(workload.revisions) > 1 else workload.short
+        )
+        citation = citing.of_object(newest.source, "metadata.creationTimestamp")
+        yield Change(newest.since, f"{subject} was deployed {ago(case, newest.since)}", citation)
 
 
-def _named(config_map: Object) -> str:
-    """With its key, where it has one alone."""
+def _format_config_map(config_map: Object) -> str:
+    """Format the ConfigMap's name, with its key if it has only one."""
     keys = list(fields.mapping(config_map, "data"))
     return f"ConfigMap {fields.name(config_map)}" + (f" ({keys[0]})" if len(keys) == 1 else "")
 
 
 def ago(case: Case, at: datetime) -> str:
-    """In the largest unit that says enough."""
+    """Format the time since ``at`` in minutes, hours or days, such as ``5 min ago``."""
     minutes = max(0, round((case.now - at).total_seconds() / 60))
     if minutes < 120:
         return f"{minutes} min ago"

@@ -1,4 +1,4 @@
-"""A change came right before the trouble: what it broke, the program says itself."""
+"""Explain a failure after a configuration change with the error that the application logged."""
 
 from __future__ import annotations
 
@@ -11,16 +11,18 @@ from incident_commander.api.causes import Cause
 
 
 def last_words(finding: Finding, others: Sequence[Finding]) -> Reason | None:
-    """Of a mere coincidence: the effect on the same object whose words are understood."""
+    """Return the recognised crash error of the same workload as the reason for a ConfigurationChanged finding."""
     if finding.cause is not Cause.CONFIGURATION_CHANGED or finding.facts.get("remedy"):
         return None
-    effects = (one for one in others if finding.key in one.explained_by and one.object == finding.object)
-    said = next((one for one in effects if one.facts.get("remedy") and one.analyser in ("crashes", "exhaustion")), None)
-    if said is None:
+    effects = (other for other in others if finding.key in other.explained_by and other.object == finding.object)
+    crash = next(
+        (other for other in effects if other.facts.get("remedy") and other.analyser in ("crashes", "exhaustion")), None
+    )
+    if crash is None:
         return None
-    helps, source = said.facts["remedy"], finding.facts.get("changedConfigMap", "")
+    remedy, source = crash.facts["remedy"], finding.facts.get("changedConfigMap", "")
     return Reason(
-        said.summary,
-        said.evidence[:2],
-        Remedy(f"Correct ConfigMap {source}, or take its change back. {helps}", target=f"ConfigMap/{source}"),
+        crash.summary,
+        crash.evidence[:2],
+        Remedy(f"Fix ConfigMap {source}, or revert the change. {remedy}", target=f"ConfigMap/{source}"),
     )

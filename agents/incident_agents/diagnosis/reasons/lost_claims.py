@@ -1,4 +1,4 @@
-"""A release took its claim from a workload, as a chart does with persistence switched off: it starts without data."""
+"""Detect a release that dropped a workload's PVC, for example by disabling persistence in a Helm chart."""
 
 from __future__ import annotations
 
@@ -8,25 +8,30 @@ from incident_agents.diagnosis.reasons.reason import Reason
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 
-_OF_DATA = (Cause.CRASH_AFTER_ROLLOUT, Cause.APPLICATION_ERROR)
+_DATA_LOSS_CAUSES = (Cause.CRASH_AFTER_ROLLOUT, Cause.APPLICATION_ERROR)
 
 
 def lost_claim(case: Case, finding: Finding) -> Reason | None:
-    """Where a volume of the same name is an emptyDir now."""
+    """Return a reason if the newest revision replaced a PVC volume with an emptyDir of the same name."""
     workload = case.by_ref.get(str(finding.object))
-    if finding.cause not in _OF_DATA or workload is None or not workload.recent_release or not workload.earlier:
+    if (
+        finding.cause not in _DATA_LOSS_CAUSES
+        or workload is None
+        or not workload.recent_release
+        or not workload.earlier
+    ):
         return None
-    now, before = (
-        fields.items(one.template, "spec", "volumes") for one in (workload.revisions[0], workload.earlier[0])
+    current, previous = (
+        fields.items(revision.template, "spec", "volumes") for revision in (workload.revisions[0], workload.earlier[0])
     )
-    empty = {fields.text(volume, "name") for volume in now if "emptyDir" in volume}
-    for volume in before:
+    empty_dirs = {fields.text(volume, "name") for volume in current if "emptyDir" in volume}
+    for volume in previous:
         name, claim = fields.text(volume, "name"), fields.text(volume, "persistentVolumeClaim", "claimName")
-        if claim and name in empty:
+        if claim and name in empty_dirs:
             return Reason(
-                f"volume {name} of {workload.short} is an emptyDir since its newest revision, not the claim {claim}",
+                f"the newest revision of {workload.short} changed volume {name} from PVC {claim} to an emptyDir",
                 (citing.of_object(workload.object, "spec.template.spec.volumes"),),
-                f"Give volume {name} its claim {claim} again, and do not delete that: the data are there. Save first "
-                "what was written since.",
+                f"Back up anything written since the rollout, then point volume {name} at PVC {claim} again. Do not "
+                "delete the PVC: it holds the data.",
             )
     return None

@@ -1,4 +1,4 @@
-"""A remedy often begins with what a message means. Who reads the verdict alone, as on a pager, is told that too."""
+"""Repeat a remedy's explanation in the summary, which is all that a pager may show."""
 
 from __future__ import annotations
 
@@ -10,15 +10,15 @@ from incident_agents.diagnosis.stored_advice import parse_explanation
 _COMMON_OPENER = re.compile(r"(?:The|An?|Its?|This|That|There|Two|All|One|Another|(?:Some|No)(?:body|thing)?) ")
 """First words that are safe to lowercase. Any other may be a product name."""
 _WORD = re.compile(r"[a-z][\w-]{3,}")
-"""A name with hyphens is one."""
+"""A hyphenated name is one word."""
 
 
 def with_meaning(words: str, remedy: str) -> str:
-    """The words alone, where the remedy begins with what to do, or with what they mostly say themselves."""
+    """Append the remedy's explanation to the summary, unless the summary already has at least half of its words."""
     clause = remedy.explanation.rstrip(".:;") if isinstance(remedy, Remedy) else parse_explanation(remedy)
-    own, said = set(_WORD.findall(clause.lower())), set(_WORD.findall(words.lower()))
-    if 2 * len(own - said) <= len(own):
+    clause_words, summary_words = set(_WORD.findall(clause.lower())), set(_WORD.findall(words.lower()))
+    if 2 * len(clause_words - summary_words) <= len(clause_words):
         return words
     if _COMMON_OPENER.match(clause):
         clause = clause[0].lower() + clause[1:]
-    return f"{words.removesuffix('.')}; that means: {clause}"
+    return f"{words.removesuffix('.')}; meaning: {clause}"

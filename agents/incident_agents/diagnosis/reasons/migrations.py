@@ -1,4 +1,4 @@
-"""A release that has migrated its data: nobody knows whether the revision before can read them, or would spoil them."""
+"""Detect releases that migrated data. The previous revision may be unable to read that data, or may corrupt it."""
 
 from __future__ import annotations
 
@@ -28,78 +28,86 @@ from incident_commander.ports import Object
 
 _DONE = Phrases((*phrases("Migrated"), *phrases("NoWayBack")))
 _BEGUN, _NOT_DONE = phrases("MigrationBegun"), phrases("NotMigrated")
-_SPOKEN_OF = re.compile(r"(?<!without )\b(?:migrations?|schema changes?)\b", re.IGNORECASE)
-_BEFORE = timedelta(minutes=30)
-"""So long before a release its migration may have run."""
-_FORWARD = "Mend what the newest revision fails on, and go on with it."
-_AVOID = "a rollback, until you know that the revision before can work with the migrated data"
-_QUOTED, _AFTER = 160, 100
-_PROGRAM = frozenset({"image", "command", "args", "volumes", "other"})
+_MIGRATION_MENTION = re.compile(r"(?<!without )\b(?:migrations?|schema changes?)\b", re.IGNORECASE)
+_MAX_LEAD_TIME = timedelta(minutes=30)
+"""How long before a release its migration may have run."""
+_ROLL_FORWARD_REMEDY = "Fix the error in the newest revision and roll forward."
+_AVOID = "a rollback, until you have confirmed that the previous revision works with the migrated data"
+_MAX_QUOTE_LENGTH, _MAX_FOLLOWING_LINES = 160, 100
+_CODE_CHANGES = frozenset({"image", "command", "args", "volumes", "other"})
 
 
 def with_migration(case: Case, finding: Finding) -> Finding:
-    """The same with the fact ``migrated``, and advice that leads forward, where its newest revision came with one."""
+    """Add the ``migrated`` fact and roll-forward advice if the newest revision came with a data migration."""
     workload = case.by_ref.get(str(finding.object))
-    said = _migrated(case, workload) if workload is not None and workload.recent_rollout else None
-    if said is None:
+    citation = _find_migration(case, workload) if workload is not None and workload.recent_rollout else None
+    if citation is None:
         return finding
-    words = gist(said.value, _QUOTED)
-    facts = {"migrated": words, **finding.facts, "avoid": _AVOID}
+    excerpt = gist(citation.value, _MAX_QUOTE_LENGTH)
+    facts = {"migrated": excerpt, **finding.facts, "avoid": _AVOID}
     if finding.takes_back:
-        facts["remedy"] = _FORWARD
+        facts["remedy"] = _ROLL_FORWARD_REMEDY
     if "servedRevision" in facts and "remedy" in KNOWN[finding.cause]:
-        facts.setdefault("remedy", facts.get("lasting", _FORWARD))
-    summary = f"{finding.summary}; that revision has migrated its data: {words}"
-    return replace(finding, summary=summary, evidence=(said, *finding.evidence), facts=facts)
+        facts.setdefault("remedy", facts.get("lasting", _ROLL_FORWARD_REMEDY))
+    summary = f"{finding.summary}; that revision ran a data migration: {excerpt}"
+    return replace(finding, summary=summary, evidence=(citation, *finding.evidence), facts=facts)
 
 
 @once
-def _migrated(case: Case, workload: Workload) -> Citation | None:
-    """By its own pods, by a note of its authors, by a pod that ran for it, or by whom it calls."""
-    since = (workload.revisions[0].since or case.now) - _BEFORE
-    told = chain(_by_pods(case, workload), _by_notes(workload), _by_others(case, workload, since))
-    return next(told, None)
+def _find_migration(case: Case, workload: Workload) -> Citation | None:
+    """Find evidence of a migration in the workload's logs or annotations, a completed pod, or a dependency."""
+    since = (workload.revisions[0].since or case.now) - _MAX_LEAD_TIME
+    citations = chain(
+        _search_pod_logs(case, workload), _search_annotations(workload), _search_related_logs(case, workload, since)
+    )
+    return next(citations, None)
 
 
-def _by_pods(case: Case, workload: Workload) -> Iterator[Citation]:
-    """Not what pods of another revision say as well: each of them sets up data of its own."""
-    said = [(pod, one) for pod in workload.pods if (one := _said(case, workload, pod)) is not None]
-    new = [one for pod, one in said if in_newest(pod, workload.object, workload.revisions)]
-    old = {_words(one[1]) for _, one in said if one not in new}
-    return (citing.of_log(*one) for one in new if _words(one[1]) not in old)
+def _search_pod_logs(case: Case, workload: Workload) -> Iterator[Citation]:
+    """Cite migration lines from the newest pods. Lines that older pods also log are per-pod setup and are ignored."""
+    entries = [
+        (pod, entry) for pod in workload.pods if (entry := _find_migration_line(case, workload, pod)) is not None
+    ]
+    new = [entry for pod, entry in entries if in_newest(pod, workload.object, workload.revisions)]
+    old = {_extract_phrase(entry[1]) for _, entry in entries if entry not in new}
+    return (citing.of_log(*entry) for entry in new if _extract_phrase(entry[1]) not in old)
 
 
-def _by_notes(workload: Workload) -> Iterator[Citation]:
-    """Why it was released (``kubernetes.io/change-cause``) need only speak of one."""
-    for place, key, note in notes(workload.object):
-        announced = key.endswith("/change-cause") and _SPOKEN_OF.search(note) and not _NOT_DONE.search(note)
+def _search_annotations(workload: Workload) -> Iterator[Citation]:
+    """Cite annotations that report a migration. In ``kubernetes.io/change-cause``, a mention is enough."""
+    for path, key, note in notes(workload.object):
+        announced = key.endswith("/change-cause") and _MIGRATION_MENTION.search(note) and not _NOT_DONE.search(note)
         if announced or _DONE.search(note):
-            yield citing.of_entry(workload.object, key, note, place)
+            yield citing.of_entry(workload.object, key, note, path)
 
 
-def _by_others(case: Case, workload: Workload, since: datetime) -> Iterator[Citation]:
-    called = calls(case)[workload.ref]
+def _search_related_logs(case: Case, workload: Workload, since: datetime) -> Iterator[Citation]:
+    dependencies = calls(case)[workload.ref]
     for other in (w for w in case.workloads if w.namespace == workload.namespace and w is not workload):
         for pod in other.pods:
-            ran = pods.phase(pod) == "Succeeded" and (fields.created(pod) or since) > since
-            said = _said(case, None, pod) if ran or other.ref in called else None
-            if said is not None and (ran or (time_in(said[1].encode()) or since) > since):
-                yield citing.of_log(*said)
+            completed_recently = pods.phase(pod) == "Succeeded" and (fields.created(pod) or since) > since
+            entry = _find_migration_line(case, None, pod) if completed_recently or other.ref in dependencies else None
+            if entry is not None and (completed_recently or (time_in(entry[1].encode()) or since) > since):
+                yield citing.of_log(*entry)
 
 
-def _said(case: Case, workload: Workload | None, pod: Object) -> tuple[Log, str] | None:
-    """That one is done. Else that one began, or how a new migrator ended, unless the pod says that none was done."""
+def _find_migration_line(case: Case, workload: Workload | None, pod: Object) -> tuple[Log, str] | None:
+    """Return the log line that shows a completed migration.
+
+    Fall back to a migration's start or a changed migration container's last line, unless the log then reports that
+    nothing was migrated.
+    """
     if (done := last_said(case, pod, None, _DONE)) is not None:
         return done
-    new = [c.name for c in migrators(pod) if workload is None or _PROGRAM & {*workload.changed(c.name)}]
-    ends = ((log, log.lines[-1]) for name in new for log in case.logs(pod, name) if log.lines)
-    begun = last_said(case, pod, None, _BEGUN) or next(ends, None)
+    containers = [c.name for c in migrators(pod) if workload is None or _CODE_CHANGES & {*workload.changed(c.name)}]
+    last_lines = ((log, log.lines[-1]) for name in containers for log in case.logs(pod, name) if log.lines)
+    begun = last_said(case, pod, None, _BEGUN) or next(last_lines, None)
     if begun is None:
         return None
     log, line = begun
-    return None if any(map(_NOT_DONE.search, log.lines[log.lines.index(line) :][:_AFTER])) else begun
+    return None if any(map(_NOT_DONE.search, log.lines[log.lines.index(line) :][:_MAX_FOLLOWING_LINES])) else begun
 
 
-def _words(line: str) -> str:
-    found = _DONE.search(line) or _BEGUN.search(line)
-    return found[0] if found is not None else line
+def _extract_phrase(line: str) -> str:
+    match = _DONE.search(line) or _BEGUN.search(line)
+    return match[0] if match is not None else line

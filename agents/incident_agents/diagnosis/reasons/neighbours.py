@@ -1,4 +1,4 @@
-"""The disk of a node is full or busy: which of the pods that keep their files on it came, or was changed, last."""
+"""Attribute a full or saturated node disk to a recently changed workload that writes to a hostPath volume."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 
-_OF_SYSTEM = (
+_SYSTEM_PATHS = (
     "/proc",
     "/sys",
     "/dev",
@@ -29,10 +29,10 @@ _OF_SYSTEM = (
     "/opt/cni",
     "/var/lib/kubelet",
 )
-"""Where nobody keeps much."""
-_OF_LOGS = ("/var/log", "/var/log/pods", "/var/log/containers", "/var/lib/docker", "/var/lib/containerd")
-"""What agents read."""
-_FOLDERS = ("", "Directory", "DirectoryOrCreate")
+"""Host paths that hold little workload data."""
+_LOG_PATHS = ("/var/log", "/var/log/pods", "/var/log/containers", "/var/lib/docker", "/var/lib/containerd")
+"""Host paths that log collectors only read."""
+_DIRECTORY_TYPES = ("", "Directory", "DirectoryOrCreate")
 
 
 class _Writer(NamedTuple):
@@ -42,22 +42,22 @@ class _Writer(NamedTuple):
 
 
 def filler(case: Case, finding: Finding) -> Reason | None:
-    """None where several were changed, or nobody was."""
+    """Return a reason if exactly one hostPath writer on the node changed recently."""
     full = finding.cause is Cause.NODE_PRESSURE and finding.facts.get("condition") == "DiskPressure"
-    if not (full or finding.cause is Cause.DISK_SATURATED) or _is_known(finding):
+    if not (full or finding.cause is Cause.DISK_SATURATED) or _has_known_consumer(finding):
         return None
     node = next((ref for ref in sorted(finding.about) if ref.startswith("Node/")), "")
-    new = [one for one in _writers(case, node) if last_change(case, one.workload) is not None]
-    if len(new) != 1:
+    recent = [candidate for candidate in _iter_writers(case, node) if last_change(case, candidate.workload) is not None]
+    if len(recent) != 1:
         return None
-    writer = new[0]
+    writer = recent[0]
     name = node.removeprefix("Node/")
     return Reason(
-        f"{writer.workload.ref} keeps its files on the disk of {name} ({writer.path})",
+        f"{writer.workload.ref} writes to the disk of {name} ({writer.path})",
         (writer.cited,),
         Remedy(
-            f"Have {writer.workload.short} write less, or move it away from {name}, to another node "
-            f"or a disk of its own: it fills {writer.path} there.",
+            f"Reduce what {writer.workload.short} writes to {writer.path} on {name}, or move it to another node or a "
+            "dedicated disk.",
             target=writer.workload.short,
         ),
         writer.workload,
@@ -65,15 +65,15 @@ def filler(case: Case, finding: Finding) -> Reason | None:
     )
 
 
-def _is_known(finding: Finding) -> bool:
-    """Whether it says itself which pod or container uses most."""
-    named = finding.facts.get("remedy", "")
-    users = (ref.rpartition("/")[2] for ref in finding.about if ref.startswith("Pod/"))
-    return bool(Remedy.of(named).target) or any(name in named for name in users)
+def _has_known_consumer(finding: Finding) -> bool:
+    """Return True if the finding already identifies the pod or container with the highest usage."""
+    remedy = finding.facts.get("remedy", "")
+    pod_names = (ref.rpartition("/")[2] for ref in finding.about if ref.startswith("Pod/"))
+    return bool(Remedy.of(remedy).target) or any(name in remedy for name in pod_names)
 
 
-def _writers(case: Case, node: str) -> Iterator[_Writer]:
-    """Who has a folder of the node, and may write to it."""
+def _iter_writers(case: Case, node: str) -> Iterator[_Writer]:
+    """Yield the workloads that mount a writable hostPath directory on the node."""
     for ref in sorted(placed(case).get(node, ())):
         workload = case.by_ref[ref]
         pod = next(
@@ -85,8 +85,8 @@ def _writers(case: Case, node: str) -> Iterator[_Writer]:
         read_only = {fields.text(m, "name") for m in mounts if fields.flag(m, "readOnly")}
         for n, volume in enumerate(fields.items(pod, "spec", "volumes")):
             path, kind = (fields.text(volume, "hostPath", part) for part in ("path", "type"))
-            if path in ("", "/") or kind not in _FOLDERS or fields.text(volume, "name") in read_only:
+            if path in ("", "/") or kind not in _DIRECTORY_TYPES or fields.text(volume, "name") in read_only:
                 continue
-            if not path.startswith(_OF_SYSTEM) and path.rstrip("/") not in _OF_LOGS:
+            if not path.startswith(_SYSTEM_PATHS) and path.rstrip("/") not in _LOG_PATHS:
                 yield _Writer(workload, path, citing.of_object(pod, f"spec.volumes[{n}].hostPath.path"))
                 break

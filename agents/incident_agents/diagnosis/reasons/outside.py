@@ -1,4 +1,4 @@
-"""A trouble that nothing in the cluster mends, as an account that is not paid for."""
+"""Flag failures that cannot be fixed in the cluster, such as an unpaid account."""
 
 from __future__ import annotations
 
@@ -9,14 +9,17 @@ from incident_agents.diagnosis.symptoms.known_errors import ALL, first_of
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.logs.gist import gist
 
-_OUTSIDE = tuple(error for error in ALL if error.outside)
-_QUOTED = 160
+_EXTERNAL_ERRORS = tuple(error for error in ALL if error.outside)
+_MAX_QUOTE_LENGTH = 160
 
 
 def with_outside(finding: Finding) -> Finding:
-    """With the fact ``outside``, where the first line that it rests on tells of one, and no new key waits."""
-    line = next((one.value for one in finding.evidence if one.kind is CitationKind.LOG), "")
-    told = first_of(_OUTSIDE, line)
-    if told is None or "changedSinceStart" in finding.facts or finding.facts.get("remedy") != told.advice["remedy"]:
+    """Add the ``outside`` fact if the first cited log line is a known external failure.
+
+    The fact is omitted if pods have yet to load changed configuration, which may hold a new key.
+    """
+    line = next((citation.value for citation in finding.evidence if citation.kind is CitationKind.LOG), "")
+    match = first_of(_EXTERNAL_ERRORS, line)
+    if match is None or "changedSinceStart" in finding.facts or finding.facts.get("remedy") != match.advice["remedy"]:
         return finding
-    return replace(finding, facts={"outside": gist(line, _QUOTED, about=told.said.re), **finding.facts})
+    return replace(finding, facts={"outside": gist(line, _MAX_QUOTE_LENGTH, about=match.said.re), **finding.facts})

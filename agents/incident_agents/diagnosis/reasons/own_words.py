@@ -1,4 +1,4 @@
-"""Who does not answer, or does not work, says himself what he waits for, or what is in his way."""
+"""Explain an unresponsive pod or component with a known error from its logs or events."""
 
 from __future__ import annotations
 
@@ -16,51 +16,50 @@ from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.transcript import NOW, Listened
 from incident_commander.ports import Object
 
-_SYMPTOMS = {
+_SYMPTOM_CAUSES = {
     Cause.APP_NOT_ANSWERING,
     Cause.NETWORK_PLUGIN_DOWN,
     Cause.KUBE_PROXY_DOWN,
     Cause.CONTROL_PLANE_DOWN,
     Cause.ROLLOUT_STUCK,
 }
-_LONGEST = 220
-"""Characters of what it says."""
+_MAX_QUOTE_LENGTH = 220
 
 
 def own_words(case: Case, finding: Finding) -> Reason | None:
-    """By an error whose meaning is known, of its containers that run or were ended, or in events about them."""
-    late = finding.cause is Cause.PROBE_MISCONFIGURED and finding.facts.get("problem") == "Timing"
-    stuck = finding.cause is Cause.ROLLOUT_STUCK and "remedy" in finding.facts  # for a reason of its own
-    if (finding.cause not in _SYMPTOMS and not late) or stuck:
+    """Return the first known error in the logs or events of the finding's unhealthy pods."""
+    slow_start = finding.cause is Cause.PROBE_MISCONFIGURED and finding.facts.get("problem") == "Timing"
+    stuck = finding.cause is Cause.ROLLOUT_STUCK and "remedy" in finding.facts  # already explained
+    if (finding.cause not in _SYMPTOM_CAUSES and not slow_start) or stuck:
         return None
-    refs = dict.fromkeys((*(one.ref for one in finding.evidence), *sorted(finding.about)))
-    found = (case.find(kinds.POD, *ref.split("/")[1:3]) for ref in refs if ref.startswith("Pod/"))
-    of_node = finding.object is not None and finding.object.kind == "Node"
-    for pod in (pod for pod in found if pod is not None and case.unwell(pod)):
-        if of_node and not fields.flag(pod, "spec", "hostNetwork"):
-            continue  # a pod that suffers from it
-        told = next(_said(case, pod), None)
-        if told is not None:
-            words, cited, error = told
-            return Reason(f"{fields.name(pod)} says: {words}{error.meaning}", (cited,), error.advice["remedy"])
+    refs = dict.fromkeys((*(item.ref for item in finding.evidence), *sorted(finding.about)))
+    candidates = (case.find(kinds.POD, *ref.split("/")[1:3]) for ref in refs if ref.startswith("Pod/"))
+    is_node_finding = finding.object is not None and finding.object.kind == "Node"
+    for pod in (pod for pod in candidates if pod is not None and case.unwell(pod)):
+        if is_node_finding and not fields.flag(pod, "spec", "hostNetwork"):
+            continue  # affected by the node fault, not its source
+        result = next(_iter_known_errors(case, pod), None)
+        if result is not None:
+            excerpt, citation, error = result
+            return Reason(f"{fields.name(pod)} reports: {excerpt}{error.meaning}", (citation,), error.advice["remedy"])
     return None
 
 
-def _said(case: Case, pod: Object) -> Iterator[tuple[str, Citation, Told]]:
+def _iter_known_errors(case: Case, pod: Object) -> Iterator[tuple[str, Citation, Told]]:
     for log in case.logs(pod):
-        listened = case.listen(log)
-        for line, told in _last(listened):
-            yield gist(line, _LONGEST, about=told.said.re), citing.of_log(log, line), told
+        parsed = case.listen(log)
+        for line, match in _iter_recent_errors(parsed):
+            yield gist(line, _MAX_QUOTE_LENGTH, about=match.said.re), citing.of_log(log, line), match
     for event in case.events(pod):
         message = fields.text(event, "message")
-        if (known := first_of(possible_in(message.lower()), message)) is not None:
-            yield gist(message, _LONGEST, about=known.said.re), citing.of_event(event), known
+        if (event_match := first_of(possible_in(message.lower()), message)) is not None:
+            yield gist(message, _MAX_QUOTE_LENGTH, about=event_match.said.re), citing.of_event(event), event_match
 
 
-def _last(listened: Listened) -> Iterator[tuple[str, Told]]:
-    """The latest first."""
-    possible: list[KnownError] = possible_in(listened.everything)
-    for remark in reversed(list(listened.holding([text for error in possible for text in error.phrases.texts]))):
-        told = first_of(possible, remark.line) if listened.recency(remark.last) >= NOW else None
-        if told is not None:
-            yield remark.line, told
+def _iter_recent_errors(parsed: Listened) -> Iterator[tuple[str, Told]]:
+    """Yield the known errors that the log still reports, newest first."""
+    candidates: list[KnownError] = possible_in(parsed.everything)
+    for group in reversed(list(parsed.holding([text for error in candidates for text in error.phrases.texts]))):
+        match = first_of(candidates, group.line) if parsed.recency(group.last) >= NOW else None
+        if match is not None:
+            yield group.line, match

@@ -1,4 +1,4 @@
-"""A worker that nobody changed ends at its first piece of work, each time: it is given the same one again."""
+"""Detect a poison message: an unchanged worker crashes on the same redelivered item after every start."""
 
 from __future__ import annotations
 
@@ -18,34 +18,38 @@ _ITEM = re.compile(
     r"(?P<id>\d{1,20}|[0-9a-f]{8}-[0-9a-f-]{27})\b(?! of |[/.]\w)",
     re.IGNORECASE,
 )
-_COUNTED = ("0", "1")
-"""Where a program counts its own work, it begins with these."""
-_SHORT, _AGAIN = 80, 2
-"""Lines of a run that ended at once; restarts."""
+_COUNTER_VALUES = ("0", "1")
+"""These are more likely the start of a counter than an item's ID."""
+_MAX_LOG_LINES, _MIN_RESTARTS = 80, 2
+"""A worker that crashes immediately leaves a short log."""
 
 
 def poison_message(case: Case, finding: Finding) -> Reason | None:
-    """Its short logs name one piece of work alone, and nothing that failed elsewhere."""
+    """Return a reason if a crash-looping worker's short logs name exactly one item and no remote failure."""
     workload = case.by_ref.get(str(finding.object)) if finding.cause is Cause.CRASH_LOOP else None
     if workload is None or workload.kind not in ("Deployment", "StatefulSet") or not is_unchanged(workload):
         return None
     for pod in case.sick_of(workload):
         container = pods.container(pod, finding.facts.get("container", ""))
-        if container is None or container.init or container.restarts < _AGAIN:
+        if container is None or container.init or container.restarts < _MIN_RESTARTS:
             continue
-        why = exit_reason(case, pod, container.name, _SHORT)
-        if why is not None and why.error is not None and not why.error.everyday:
-            continue  # it has said what ends it
-        said = [(log, line) for log in case.logs(pod, container.name) for line in log.lines]
-        if len(said) > _SHORT or any((one := failure_in(line)) and one.kind.remote for _, line in said):
+        reason = exit_reason(case, pod, container.name, _MAX_LOG_LINES)
+        if reason is not None and reason.error is not None and not reason.error.everyday:
+            continue  # a known error explains the crash
+        lines = [(log, line) for log in case.logs(pod, container.name) for line in log.lines]
+        if len(lines) > _MAX_LOG_LINES or any(
+            (failure := failure_in(line)) and failure.kind.remote for _, line in lines
+        ):
             continue
-        named = [(log, line, found) for log, line in said if (found := _ITEM.search(line)) is not None]
-        if len({found["id"] for _, _, found in named}) == 1 and named[0][2]["id"] not in _COUNTED:
-            log, line, found = named[-1]
-            item = f"{found['what'].lower()} {found['id']}"
+        items = [(log, line, match) for log, line in lines if (match := _ITEM.search(line)) is not None]
+        if len({match["id"] for _, _, match in items}) == 1 and items[0][2]["id"] not in _COUNTER_VALUES:
+            log, line, match = items[-1]
+            item = f"{match['what'].lower()} {match['id']}"
             remedy = (
-                f"If each start ends at {item}, move that to a dead-letter queue or skip it, and keep a copy; then "
-                "have the program validate such input."
+                f"If it crashes on {item} at every start, save a copy and skip it or move it to a dead-letter queue. "
+                "Then add input validation to the application."
             )
-            return Reason(f"{item} is the first work that it takes up", (citing.of_log(log, line),), remedy, sure=False)
+            return Reason(
+                f"{item} is the first item that the worker processes", (citing.of_log(log, line),), remedy, sure=False
+            )
     return None

@@ -1,4 +1,4 @@
-"""One step from what is wrong to what is behind it."""
+"""One link in a cause chain."""
 
 from __future__ import annotations
 
@@ -10,10 +10,11 @@ from incident_commander.api.statement import Citation
 
 @dataclass(frozen=True, slots=True)
 class Reason:
-    """``words`` are a sentence about what is behind it. ``remedy``: what helps there; empty where the cause says it.
+    """An underlying reason for a finding.
 
-    ``blamed`` is asked next. ``sure``: whether it is told, and not merely likely by who came or changed last.
-    ``lasting``: whether going back to the revision before helps sooner than the remedy.
+    ``words`` describes it. ``remedy`` is empty if the cause's default advice applies. ``blamed`` is the workload to
+    examine next. ``sure`` is False if the reason is only inferred, for example from timing. ``lasting`` marks the
+    remedy as the permanent fix, where a rollback restores service sooner.
     """
 
     words: str

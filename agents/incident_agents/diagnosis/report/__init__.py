@@ -1,1 +1,1 @@
-"""A diagnosis for people and scripts. For the command ``diagnose``; no analyser imports it."""
+"""Reports for the ``diagnose`` command, for users and scripts. Analysers do not import this package."""

@@ -1,4 +1,4 @@
-"""The series behind a hypothesis, and in which order series began to move."""
+"""The time series that support a hypothesis, and the order in which series changed."""
 
 from __future__ import annotations
 
@@ -13,17 +13,17 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import Evidence
 from incident_commander.evidence.series import Change, Points, changes, moved_first
 
-_MOST = 3
-"""Series that are shown."""
-_NOTABLE = 1.5
-_GROUPS, _OF_GROUP = 3, 4
+_MAX_SERIES = 3
+"""The number of series shown in a report."""
+_MIN_CHANGE_FACTOR = 1.5
+_MAX_GROUPS, _MAX_SERIES_PER_GROUP = 3, 4
 
 
 @dataclass(frozen=True, slots=True)
 class Driving:
-    """``subject`` is the object that the series is about, or its labels.
+    """A cited time series. ``subject`` is its object, or its labels.
 
-    ``at``: when it changed (unix seconds), or what parts before from after where it did not clearly change.
+    ``at`` is the change point in Unix seconds or, without a clear change, the boundary used for the comparison.
     """
 
     name: str
@@ -33,69 +33,73 @@ class Driving:
     change: Change | None
     at: float | None
     words: str
-    """How it changed."""
+    """A description of the change."""
 
 
 @dataclass(frozen=True, slots=True)
 class Order:
-    """Series in the order in which they began to move. Those of one group cannot be told apart."""
+    """Series in order of their change points. Series in one group changed at about the same time."""
 
     groups: Sequence[Sequence[str]] = ()
     began: Sequence[datetime] = ()
-    """Of each group, the earliest."""
+    """The earliest change point of each group."""
 
 
 def driving(evidence: Evidence, hypothesis: Hypothesis) -> list[Driving]:
-    """The series that a hypothesis cites, those of its object first; at most three."""
+    """Return up to three series that the hypothesis cites, those about its object first."""
     case = Case(evidence, None, evidence.captured_at)
     measured = {m.citation.ref: m for m in movements(case) if len(m.points)}
-    own = _own_pods(case, hypothesis)
-    found: dict[str, Driving] = {}
-    for cited in hypothesis.evidence:
-        if cited.kind is CitationKind.METRIC:
-            m = measured.get(cited.ref)
+    pod_names = _get_pod_names(case, hypothesis)
+    by_name: dict[str, Driving] = {}
+    for citation in hypothesis.evidence:
+        if citation.kind is CitationKind.METRIC:
+            m = measured.get(citation.ref)
             moved = [Driving(m.name, m.subject, m.unit, m.points, m.change, m.since, m.words)] if m is not None else []
-            for one in moved or _queried(case, cited, hypothesis, own):
-                found.setdefault(f"{one.name} {one.subject}", one)
+            for series in moved or _select_query_series(case, citation, hypothesis, pod_names):
+                by_name.setdefault(f"{series.name} {series.subject}", series)
     about = str(hypothesis.object)
-    return sorted(found.values(), key=lambda one: one.subject != about)[:_MOST]
+    return sorted(by_name.values(), key=lambda series: series.subject != about)[:_MAX_SERIES]
 
 
 def order(evidence: Evidence) -> Order:
-    """Which of the series that moved notably began first."""
-    found: dict[str, Change] = {}
-    for moved in movements(Case(evidence, None, evidence.captured_at)):
-        if moved.change is not None and (moved.rose >= _NOTABLE or moved.rose <= 1 / _NOTABLE):
-            name = f"{moved.name} of {moved.subject} {'rose' if moved.change.up else 'fell'}"
-            if name not in found or moved.change.at < found[name].at:
-                found[name] = moved.change
-    groups = moved_first(found)
-    began = [datetime.fromtimestamp(min(found[name].at for name in group), UTC) for group in groups[:_GROUPS]]
-    return Order([group[:_OF_GROUP] for group in groups[:_GROUPS]], began)
+    """Order the series that changed significantly by their change points."""
+    earliest: dict[str, Change] = {}
+    for movement in movements(Case(evidence, None, evidence.captured_at)):
+        if movement.change is not None and (
+            movement.rose >= _MIN_CHANGE_FACTOR or movement.rose <= 1 / _MIN_CHANGE_FACTOR
+        ):
+            name = f"{movement.name} of {movement.subject} {'rose' if movement.change.up else 'fell'}"
+            if name not in earliest or movement.change.at < earliest[name].at:
+                earliest[name] = movement.change
+    groups = moved_first(earliest)
+    began = [datetime.fromtimestamp(min(earliest[name].at for name in group), UTC) for group in groups[:_MAX_GROUPS]]
+    return Order([group[:_MAX_SERIES_PER_GROUP] for group in groups[:_MAX_GROUPS]], began)
 
 
-def _own_pods(case: Case, hypothesis: Hypothesis) -> frozenset[str]:
+def _get_pod_names(case: Case, hypothesis: Hypothesis) -> frozenset[str]:
     obj = case.object_of(hypothesis.object)
     return frozenset(fields.name(p) for p in case.topology.pods_of(obj)) if obj is not None else frozenset()
 
 
-def _queried(case: Case, cited: Citation, hypothesis: Hypothesis, own: frozenset[str]) -> Iterator[Driving]:
-    """Of a named query's answer, the object's series with the highest value."""
-    measured = next((m for m in case.evidence.metrics.values() if m.query.promql[:1024] == cited.ref), None)
+def _select_query_series(
+    case: Case, citation: Citation, hypothesis: Hypothesis, pod_names: frozenset[str]
+) -> Iterator[Driving]:
+    """Yield the object's series with the highest peak from the result of the cited query."""
+    measured = next((m for m in case.evidence.metrics.values() if m.query.promql[:1024] == citation.ref), None)
     container = hypothesis.facts.get("container", "")
     claim = hypothesis.facts.get("claim", "")
-    fitting = [
+    matching = [
         series
         for series in (measured.series if measured is not None else ())
-        if (not own or series.labels.get("pod", "") in own or "pod" not in series.labels)
+        if (not pod_names or series.labels.get("pod", "") in pod_names or "pod" not in series.labels)
         and series.labels.get("container", container) in (container, "")
         and (not claim or series.labels.get("persistentvolumeclaim", claim) == claim)
     ]
-    if measured is not None and fitting:
-        top = max(fitting, key=lambda series: max((value for _, value in series.points), default=0.0))
-        named = (top.labels.get(key) for key in ("pod", "container", "persistentvolumeclaim"))
-        subject = "/".join(name for name in named if name)
+    if measured is not None and matching:
+        top = max(matching, key=lambda series: max((value for _, value in series.points), default=0.0))
+        names = (top.labels.get(key) for key in ("pod", "container", "persistentvolumeclaim"))
+        subject = "/".join(name for name in names if name)
         change, query = changes(top.points), measured.query
-        words = change.words(query.unit) if change is not None else "no clear change"
+        description = change.words(query.unit) if change is not None else "no clear change"
         at = change.at if change is not None else None
-        yield Driving(query.name, subject, query.unit, top.points, change, at, words)
+        yield Driving(query.name, subject, query.unit, top.points, change, at, description)

@@ -1,4 +1,4 @@
-"""The shape of ``diagnose -o json``, for scripts. Fields may be added within a version; none is renamed or removed."""
+"""The schema of ``diagnose -o json``. Fields may be added within a version, but never renamed or removed."""
 
 from __future__ import annotations
 
@@ -27,118 +27,121 @@ class _Part(Model):
 
 
 class ObjectReference(_Part):
-    """An object of the cluster."""
+    """A reference to a Kubernetes object."""
 
     api_version: str
     """Group and version, such as `apps/v1`."""
     kind: str
-    """Such as `Deployment`."""
+    """The kind, such as `Deployment`."""
     namespace: str | None = None
-    """Absent for what has none."""
+    """The namespace. Absent for cluster-scoped objects."""
     name: str
-    """Its name."""
+    """The object's name."""
     uid: str | None = None
-    """Which incarnation of the name, where it is known."""
+    """The object's UID, if known."""
     generation: int | None = None
-    """Of its spec, where it is known."""
+    """The object's `metadata.generation`, if known."""
 
 
 class Evidence(_Part):
-    """One fact that can be looked up again."""
+    """An observation, with a reference to its source."""
 
     kind: CitationKind
-    """Where it was read. A Note is another tool's output in a bundle."""
+    """The type of source. A Note is another tool's output in a bundle."""
     ref: str
-    """Object: `Kind/namespace/name`; of an Event the object that it is about. Log: `Pod/namespace/name/container`,
-    with `:previous` for the container before the last restart. Metric: the query or series. Alert, Note: its name."""
+    """Object: `Kind/namespace/name`.
+
+    Event: the involved object. Log: `Pod/namespace/name/container`, with `:previous` for the container before the last
+    restart. Metric: the query or series. Alert, Note: the name.
+    """
     path: str = ""
-    """Object: the field. Event: its reason. Metric: the query's name. Log: `line 4711`, empty where it is not known."""
+    """Object: the field. Event: the reason. Metric: the query's name. Log: `line 4711`, or empty if unknown."""
     value: str = ""
-    """What stands there: a field's value, a message, a number with its unit, a line. Secrets are taken out."""
+    """The observed field value, message, measurement or log line. Secrets are redacted."""
     resource_version: str | None = None
-    """Object: the version at which the field had this value, where it was shown unchanged."""
+    """Object: the resourceVersion at which the field had this value, if the value is shown unmodified."""
 
 
 class Cause(_Part):
     """A possible cause."""
 
     cause: str
-    """Its category; docs/reference/causes.md lists them. `Unknown` says that no other one is believed."""
+    """The category, as listed in docs/reference/causes.md. `Unknown` means that no cause has enough confidence."""
     object: ObjectReference | None = None
-    """Where the cause is; absent where no single object is."""
+    """The object at fault. Absent if there is no single one."""
     confidence: Percent
-    """Calibrated: of hypotheses with 90, about nine in ten are right (docs/figures.md has the table)."""
+    """Confidence from 0 to 100. The benchmarks page reports the measured accuracy."""
     summary: str
-    """In one sentence."""
+    """A one-sentence description."""
     evidence: list[Evidence] = []
-    """What it rests on."""
+    """The supporting evidence."""
     facts: dict[str, str] = {}
     """Parameters that runbooks can refer to."""
     analyser: str = ""
-    """The question whose rules found it."""
+    """The analyser that found the cause."""
 
 
 class Effect(_Part):
-    """Something that needs no cause of its own, given the one that explains it."""
+    """A problem that is a consequence of a root cause."""
 
     cause: str
-    """Its category."""
+    """The category, as listed in docs/reference/causes.md."""
     object: ObjectReference | None = None
-    """Where it is seen."""
+    """The affected object."""
     confidence: Percent
-    """As of a cause."""
+    """Confidence, from 0 to 100, that this is a cause in its own right."""
     summary: str
-    """In one sentence."""
+    """A one-sentence description."""
 
 
 class ToChange(_Part):
-    """What is to be changed, where that is another object than the one in which the cause shows."""
+    """The object to change, if it differs from the object that shows the failure."""
 
     object: ObjectReference
-    """Such as the Secret or ConfigMap that a workload reads. It may be one that has to be created."""
+    """For example, a Secret or ConfigMap that the workload reads. It may have to be created."""
     key: str = ""
-    """Of a Secret or ConfigMap; empty where no single one is known."""
+    """The Secret or ConfigMap key. Empty if no single key is known."""
     read_as: str = ""
-    """The variable or the file as which the container reads that key; empty where it is not known."""
+    """The environment variable or file through which the container reads the key. Empty if unknown."""
 
 
 class RootCause(Cause):
-    """A cause that is believed, and that no other one explains."""
+    """A confident cause that no other cause explains."""
 
     explains: list[Effect] = []
-    """What follows of it, likeliest first."""
+    """The effects of this cause, most likely first."""
     do: str = ""
-    """The one thing to do next, in words. Empty where nothing is known to help."""
+    """The recommended next step. Empty if no remedy is known."""
     command: str = ""
-    """The same for a shell, where one command does it, or shows what to look at."""
+    """A shell command that performs the next step or shows more detail, if there is one."""
     avoid: str = ""
-    """What makes it worse or does not help, though people may try it. Empty where nothing of the kind is known."""
+    """Tempting actions that do not help or cause harm. Empty if none are known."""
     who: str = ""
-    """Who can do it: the team that the object names, its owner, or whoever runs the platform or the store."""
+    """The responsible party: the object's team or owner, or the cluster or database administrator."""
     to_change: ToChange | None = None
-    """Absent where `object` is the one to change, or where the evidence leads to no single other one."""
+    """The object to change. Absent if that is `object`, or if the evidence identifies no single object."""
 
 
 class Question(_Part):
-    """Something that was looked for without a sign of it being found."""
+    """A check that produced no finding."""
 
     analyser: str
-    """Who looked; docs/diagnosis.md lists them."""
+    """The analyser's name."""
     question: str
-    """What for."""
+    """What the analyser checks."""
     looked_at: dict[str, int] = {}
-    """In what: by plural and group how many objects, by `metrics` how many series, by `logs` how many lines."""
+    """The evidence examined: object counts by resource, series under `metrics`, and lines under `logs`."""
     missing: list[str] = []
-    """What it needs besides, and could not be read."""
+    """Required evidence that could not be read."""
 
 
 class TimelineEntry(_Part):
-    """What changed, or was seen of it."""
+    """A change or a symptom on the timeline."""
 
     time: Time
-    """When."""
+    """When it happened."""
     type: Literal["Change", "Symptom"]
-    """Somebody or something changed it, or it shows what is wrong."""
+    """`Change` for a modification, `Symptom` for an observed problem."""
     object: str
     """`Kind/namespace/name`."""
     message: str
@@ -146,87 +149,90 @@ class TimelineEntry(_Part):
 
 
 class ChangePoint(_Part):
-    """Where a series changed its level."""
+    """A level shift in a time series."""
 
     time: Time
-    """When."""
+    """When the level shifted."""
     before: float
     """The level before, in the unit of the series."""
     after: float
-    """The level since."""
+    """The level after the shift."""
 
 
 class SeriesSummary(_Part):
     """A series that the first hypothesis cites."""
 
     name: str
-    """As it was queried or recorded."""
+    """The name of the query or recorded series."""
     object: str
-    """Whom it is about, or its labels."""
+    """The object that the series describes, or its labels."""
     unit: str
-    """Of its values; empty where it is not known."""
+    """The unit of the values. Empty if unknown."""
     sparkline: str
-    """Its course in one line of block characters."""
+    """The values as one line of block characters."""
     change_point: ChangePoint | None = None
-    """Absent where it did not clearly change."""
+    """The level shift. Absent if there was no clear change."""
 
 
 class Onset(_Part):
-    """Series that began to move at about the same time."""
+    """Series that changed at about the same time."""
 
     time: Time
-    """The earliest of them."""
+    """The earliest change point in the group."""
     series: list[str]
-    """Their names and objects."""
+    """The name and object of each series."""
 
 
 class DiagnosisReport(_Part):
-    """What `diagnose` found."""
+    """The result of `diagnose`."""
 
     api_version: Literal["incidentcommander.io/v1alpha1"] = API_VERSION
-    """Of this shape."""
+    """The version of this schema."""
     kind: Literal["DiagnosisReport"] = KIND
-    """Always the same."""
+    """Always `DiagnosisReport`."""
     subject: str
-    """What was asked about: an object, a namespace or a bundle."""
+    """The object, namespace or bundle that was diagnosed."""
     captured_at: Time
-    """As of when."""
+    """When the evidence was collected."""
     verdict: Verdict
-    """`CauseFound`; `Healthy`: all is well, and what is listed besides are suspicions; `Unknown`: something is not
-    well, and no cause is believed; `Inconclusive`: too little could be read to tell."""
+    """`CauseFound`: a hypothesis has enough confidence.
+
+    `Healthy`: no problem was found. `Unknown`: something is unhealthy, but no cause was identified. `Inconclusive`:
+    there is too little evidence.
+    """
     headline: str
     """The verdict in one sentence."""
     hypotheses: list[RootCause]
-    """Those that are believed, best first: confidence of 50 and more. Empty unless the verdict is CauseFound."""
+    """Root causes with a confidence of at least 50, best first. Empty unless the verdict is CauseFound."""
     suspicions: list[Cause]
-    """Those that are less likely, best first, and that no hypothesis explains."""
+    """Low-confidence causes that no hypothesis explains, best first."""
     clues: list[Evidence]
-    """Where a person would go on when no cause is named."""
+    """Starting points for an investigation if no cause was identified."""
     do: str = ""
-    """What to do about the first hypothesis; without one, about what stands out among the clues."""
+    """The next step for the first hypothesis or, without one, for the most relevant clue."""
     avoid: str = ""
-    """What not to do about the first hypothesis."""
+    """Actions to avoid for the first hypothesis."""
     who: str = ""
-    """Who can mend it."""
+    """The party responsible for fixing the first hypothesis."""
     ruled_out: list[Question]
-    """What was looked for in evidence that could have shown it."""
+    """Checks that had the evidence they need and found nothing."""
     not_examined: list[Question]
-    """What was looked for in vain because evidence is missing."""
+    """Checks that were inconclusive because evidence is missing."""
     gaps: list[str]
-    """What could not be read, or not in full."""
+    """Evidence that could not be read, or only in part."""
     looked_at: dict[str, int]
-    """Everything that was read: objects by plural and group, `logs`, `logLines`, `series`, `alerts`."""
+    """Counts of the evidence read: objects by resource, `logs`, `logLines`, `series` and `alerts`."""
     timeline: list[TimelineEntry]
-    """Oldest first."""
+    """Changes and symptoms, oldest first."""
     series: list[SeriesSummary]
-    """What the first hypothesis cites of them."""
+    """The time series that the first hypothesis cites."""
     onsets: list[Onset]
-    """Which series moved first; empty where all moved together."""
+    """The order in which series changed. Empty if all changed together."""
 
 
 def document(report: Report) -> DiagnosisReport:
-    """A report for scripts."""
-    causes = [_root(r) for r in report.roots]
+    """Convert a report to its JSON model."""
+    causes = [_convert_root(r) for r in report.roots]
     lead = report.lead.next_step.words if report.lead is not None else ""
     return DiagnosisReport(
         subject=report.subject,
@@ -234,20 +240,20 @@ def document(report: Report) -> DiagnosisReport:
         verdict=report.verdict,
         headline=report.headline,
         hypotheses=causes,
-        suspicions=[_cause(h) for h in report.suspicions],
-        clues=_evidence(report.clues),
+        suspicions=[_convert_cause(h) for h in report.suspicions],
+        clues=_convert_citations(report.clues),
         do=causes[0].do if causes else lead,
         avoid=causes[0].avoid if causes else "",
         who=causes[0].who if causes else "",
-        ruled_out=[_question(e) for e in report.ruled_out if e.answered],
-        not_examined=[_question(e) for e in report.ruled_out if not e.answered],
+        ruled_out=[_convert_check(e) for e in report.ruled_out if e.answered],
+        not_examined=[_convert_check(e) for e in report.ruled_out if not e.answered],
         gaps=list(report.not_seen),
         looked_at=dict(report.looked_at),
         timeline=[
             TimelineEntry(time=c.at, type="Symptom" if c.symptom else "Change", object=c.ref, message=c.text)
             for c in report.changes
         ],
-        series=[_series(one) for one in report.series],
+        series=[_convert_series(series) for series in report.series],
         onsets=[
             Onset(time=at, series=list(group))
             for at, group in zip(report.order.began, report.order.groups, strict=True)
@@ -255,44 +261,51 @@ def document(report: Report) -> DiagnosisReport:
     )
 
 
-def _cause(found: Hypothesis) -> Cause:
-    told = found.model_copy(update={"analyser": None}).to_json()
-    return Cause.model_validate({**told, "evidence": _evidence(found.evidence)})
+def _convert_cause(hypothesis: Hypothesis) -> Cause:
+    data = hypothesis.model_copy(update={"analyser": None}).to_json()
+    return Cause.model_validate({**data, "evidence": _convert_citations(hypothesis.evidence)})
 
 
-def _root(found: Root) -> RootCause:
+def _convert_root(root: Root) -> RootCause:
     effects = [
-        Effect(cause=e.cause, object=_object(e), confidence=e.confidence, summary=e.summary) for e in found.effects
+        Effect(cause=e.cause, object=_convert_object(e), confidence=e.confidence, summary=e.summary)
+        for e in root.effects
     ]
-    step = found.next_step
-    told = {"do": step.words, "command": step.command} if step is not None else {}
-    people = {"avoid": found.avoid, "who": found.who}
-    more = {"explains": effects, "toChange": _to_change(found)}
-    return RootCause.model_validate({**_cause(found.cause).to_json(), **more, **told, **people})
+    step = root.next_step
+    action = {"do": step.words, "command": step.command} if step is not None else {}
+    guidance = {"avoid": root.avoid, "who": root.who}
+    links = {"explains": effects, "toChange": _convert_to_change(root)}
+    return RootCause.model_validate({**_convert_cause(root.cause).to_json(), **links, **action, **guidance})
 
 
-def _to_change(root: Root) -> ToChange | None:
-    if (found := root.to_change) is None:
+def _convert_to_change(root: Root) -> ToChange | None:
+    if (change := root.to_change) is None:
         return None
-    return ToChange(object=ObjectReference.model_validate(found.object.to_json()), key=found.key, read_as=found.read_as)
+    return ToChange(
+        object=ObjectReference.model_validate(change.object.to_json()), key=change.key, read_as=change.read_as
+    )
 
 
-def _object(found: Hypothesis) -> ObjectReference | None:
-    return ObjectReference.model_validate(found.object.to_json()) if found.object is not None else None
+def _convert_object(hypothesis: Hypothesis) -> ObjectReference | None:
+    return ObjectReference.model_validate(hypothesis.object.to_json()) if hypothesis.object is not None else None
 
 
-def _evidence(cited: Sequence[Citation]) -> list[Evidence]:
-    return [Evidence.model_validate(citation.to_json()) for citation in cited]
+def _convert_citations(citations: Sequence[Citation]) -> list[Evidence]:
+    return [Evidence.model_validate(citation.to_json()) for citation in citations]
 
 
-def _question(e: Examined) -> Question:
-    return Question(analyser=e.analyser, question=e.question, looked_at=dict(e.looked_at), missing=list(e.missing))
+def _convert_check(check: Examined) -> Question:
+    return Question(
+        analyser=check.analyser, question=check.question, looked_at=dict(check.looked_at), missing=list(check.missing)
+    )
 
 
-def _series(one: Driving) -> SeriesSummary:
+def _convert_series(series: Driving) -> SeriesSummary:
     change = None
-    if one.change is not None:
-        began = datetime.fromtimestamp(one.change.at, UTC)
-        change = ChangePoint(time=began, before=one.change.before, after=one.change.after)
-    drawn = sparkline(one.points)
-    return SeriesSummary(name=one.name, object=one.subject, unit=one.unit, sparkline=drawn, change_point=change)
+    if series.change is not None:
+        began = datetime.fromtimestamp(series.change.at, UTC)
+        change = ChangePoint(time=began, before=series.change.before, after=series.change.after)
+    chart = sparkline(series.points)
+    return SeriesSummary(
+        name=series.name, object=series.subject, unit=series.unit, sparkline=chart, change_point=change
+    )

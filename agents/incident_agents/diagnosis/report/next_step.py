@@ -1,4 +1,4 @@
-"""What a person does next about a cause: as exact as its facts allow, with the command where they have all of it."""
+"""Select the most specific next step that a hypothesis has the facts for, with a command if possible."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ from incident_commander.api.statement import Hypothesis
 from incident_commander.errors import Refusal
 from incident_commander.planning.template import GO_BACK, expand, goes_back, references, values_of
 
-_UNNUMBERED = "Go back by one revision: kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
-_RELABEL = "Make them equal: the selector is ${facts.selector}; ${facts.near}."
-_COMMAND = ": kubectl "
+_ROLL_BACK_ONE = "Roll back one revision: kubectl rollout undo ${object.kind}/${object.name} -n ${object.namespace}"
+_FIX_SELECTOR = "Make the Service selector match the pod labels: the selector is ${facts.selector}; ${facts.near}."
+_COMMAND_SEPARATOR = ": kubectl "
 _TARGET_FACTS = {
     Cause.CONFIG_MISSING: {"configMap": "ConfigMap/", "secret": "Secret/"},
     Cause.CONFIGURATION_CHANGED: {"changedConfigMap": "ConfigMap/"},
@@ -32,7 +32,7 @@ _TARGET_FACTS = {
 
 @dataclass(frozen=True, slots=True)
 class NextStep:
-    """``command`` is empty where there is none. What it names is quoted for a shell."""
+    """Advice text and an optional command, whose arguments are shell-quoted."""
 
     words: str
     command: str = ""
@@ -41,17 +41,20 @@ class NextStep:
 
 
 def next_step(hypothesis: Hypothesis, finding: Finding | None = None) -> NextStep | None:
-    """The first of what is known to help whose facts are all there; None where nothing is."""
-    values = values_of(Incident(), hypothesis) | _near_miss(hypothesis)
-    for text in _texts(hypothesis):
-        words, colon, command = text.partition(_COMMAND)
+    """Return the first advice template that the facts can fill, or None.
+
+    Pass the ``finding`` behind the hypothesis, if available, to include the typed advice.
+    """
+    values = values_of(Incident(), hypothesis) | _describe_near_match(hypothesis)
+    for template in _iter_templates(hypothesis):
+        instruction, colon, command = template.partition(_COMMAND_SEPARATOR)
         try:
-            said = expand(words, values)
-            if text in (GO_BACK, _UNNUMBERED):
-                said += _afterwards(hypothesis, values)
+            advice = expand(instruction, values)
+            if template in (GO_BACK, _ROLL_BACK_ONE):
+                advice += _format_permanent_fix(hypothesis, values)
             quoted = {name: shlex.quote(value) for name, value in values.items()}
-            remedy = _build_remedy(finding, text, said) if finding is not None else None
-            return NextStep(said, f"kubectl {expand(command, quoted)}" if colon else "", remedy)
+            remedy = _build_remedy(finding, template, advice) if finding is not None else None
+            return NextStep(advice, f"kubectl {expand(command, quoted)}" if colon else "", remedy)
         except Refusal:
             continue
     return None
@@ -67,42 +70,42 @@ def _build_remedy(finding: Finding, template: str, text: str) -> Remedy:
     return Remedy(text, target=next(targets, ""))
 
 
-def _afterwards(hypothesis: Hypothesis, values: dict[str, str]) -> str:
-    """What makes the newest revision work, where that is known: going back gains only time."""
-    for text in ("${facts.lasting}", *hypothesis.cause.record.next_steps):
-        if _COMMAND in text:
+def _format_permanent_fix(hypothesis: Hypothesis, values: dict[str, str]) -> str:
+    """Return the permanent fix to append to rollback advice, or an empty string if none is known."""
+    for template in ("${facts.lasting}", *hypothesis.cause.record.next_steps):
+        if _COMMAND_SEPARATOR in template:
             continue
         try:
-            said = expand(text, values)
+            fix = expand(template, values)
         except Refusal:
             continue
-        return f". Before the next release: {said if said[:2].isupper() else said[:1].lower() + said[1:]}"
+        return f". Before the next release: {fix if fix[:2].isupper() else fix[:1].lower() + fix[1:]}"
     return ""
 
 
-def _texts(hypothesis: Hypothesis) -> Iterator[str]:
+def _iter_templates(hypothesis: Hypothesis) -> Iterator[str]:
     record = hypothesis.cause.record
     yield "${facts.remedy}"
     if goes_back(hypothesis):
-        yield _UNNUMBERED if hypothesis.facts["servedRevision"] == "0" else GO_BACK
+        yield _ROLL_BACK_ONE if hypothesis.facts["servedRevision"] == "0" else GO_BACK
     yield "${facts.lasting}"
     if hypothesis.cause is Cause.SERVICE_SELECTS_NOTHING:
-        yield _RELABEL
+        yield _FIX_SELECTOR
     yield from record.next_steps
     advice = record.advice.message.partition(". ")[2]
     yield advice
-    yield advice.replace(" -c ${facts.container}", "")  # kubectl takes the first, which is mostly the only one
+    yield advice.replace(" -c ${facts.container}", "")  # kubectl defaults to the first container
 
 
-def _near_miss(hypothesis: Hypothesis) -> dict[str, str]:
-    """Who has labels that are nearly what a Service selects, and which, where the evidence has them."""
-    for cited in hypothesis.evidence:
-        if cited.path.endswith("metadata.labels"):
-            kind, name = cited.ref.split("/")[0], cited.ref.split("/")[-1]
+def _describe_near_match(hypothesis: Hypothesis) -> dict[str, str]:
+    """Return the ``facts.near`` value: the cited object whose labels almost match the Service selector."""
+    for citation in hypothesis.evidence:
+        if citation.path.endswith("metadata.labels"):
+            kind, name = citation.ref.split("/")[0], citation.ref.split("/")[-1]
             try:
-                told = sorted(json.loads(cited.value).items())
+                pairs = sorted(json.loads(citation.value).items())
             except (ValueError, AttributeError):
                 continue
-            labels = ",".join(f"{key}={value}" for key, value in told if key != "pod-template-hash")
+            labels = ",".join(f"{key}={value}" for key, value in pairs if key != "pod-template-hash")
             return {"facts.near": f"{kind} {name} has {labels}"}
     return {}

@@ -1,4 +1,4 @@
-"""What people should not do about a cause, and who can mend it."""
+"""The "Avoid" and "Who" lines of a report."""
 
 from __future__ import annotations
 
@@ -15,53 +15,55 @@ from incident_commander.evidence.listing import SYSTEM
 from incident_commander.evidence.owners import teams
 from incident_commander.planning.template import expand, values_of
 
-_SAME_REVISION = "a rollback: other pods of the same revision are well"
+_SAME_REVISION = "a rollback: other pods of the same revision are healthy"
 _PLATFORM = "the cluster administrators"
 _SYSCTLS = ("fileWatches", "memoryMaps")
-"""Limits that only a node has."""
+"""Limits that can only be set on the node."""
 
 
 def avoided(hypothesis: Hypothesis) -> str:
-    """What makes it worse or does not help; empty where nothing of the kind is known.
+    """Return the actions to avoid for a hypothesis, or an empty string.
 
-    What usually does not help may be the very thing where a remedy of its own is known.
+    The cause's default warning is omitted if a specific remedy might contradict it.
     """
     facts, record = hypothesis.facts, hypothesis.cause.record
     if "avoid" in facts:
         return facts["avoid"]
     if hypothesis.cause is Cause.CRASH_LOOP and "controller" in facts and "rolloutAgeSeconds" not in facts:
-        return ""  # when it was rolled out is not known
-    alone = facts.get("otherReplicasHealthy") == "true" and facts.get("recentRollout") == "false"
-    if alone and hypothesis.cause is Cause.CRASH_LOOP:
+        return ""  # the rollout time is unknown
+    is_isolated = facts.get("otherReplicasHealthy") == "true" and facts.get("recentRollout") == "false"
+    if is_isolated and hypothesis.cause is Cause.CRASH_LOOP:
         return _SAME_REVISION
     remedy = facts.get("remedy", "").lower()
-    agrees = record.avoid_unless and not any(word in remedy for word in record.avoid_unless)
-    return _expanded(record.avoid, values_of(Incident(), hypothesis)) if agrees or "remedy" not in facts else ""
+    is_compatible = record.avoid_unless and not any(word in remedy for word in record.avoid_unless)
+    return (
+        _try_expand(record.avoid, values_of(Incident(), hypothesis)) if is_compatible or "remedy" not in facts else ""
+    )
 
 
 def mender(hypothesis: Hypothesis, case: Case) -> str:
-    """Who can do what helps: by the cause, else the team that the object, its pods or its namespace name."""
-    by_cause = _expanded(hypothesis.cause.record.advice.who, values_of(Incident(), hypothesis))
-    about = hypothesis.object
+    """Return the party responsible for the fix: set by the cause, or the team of the object, its pods or namespace."""
+    by_cause = _try_expand(hypothesis.cause.record.advice.who, values_of(Incident(), hypothesis))
+    ref = hypothesis.object
     if hypothesis.facts.get("resource") in _SYSCTLS:
         return _PLATFORM
-    if by_cause or about is None:
+    if by_cause or ref is None:
         return by_cause
-    return _team(about, case) or (_PLATFORM if _of_platform(about) else f"whoever owns {about}")
+    return _describe_team(ref, case) or (_PLATFORM if _is_platform_object(ref) else f"the owner of {ref}")
 
 
-def _team(about: TargetRef, case: Case) -> str:
-    place = case.find(kinds.NAMESPACE, "", about.namespace) if about.namespace else None
-    own = case.by_ref[str(about)].living[:1] if str(about) in case.by_ref else ()
-    named = [team for obj in (case.object_of(about), *own, place) if obj is not None for team in teams(obj)]
-    return f"{named[0]}, who own {about}" if named else ""
+def _describe_team(ref: TargetRef, case: Case) -> str:
+    namespace = case.find(kinds.NAMESPACE, "", ref.namespace) if ref.namespace else None
+    pods = case.by_ref[str(ref)].living[:1] if str(ref) in case.by_ref else ()
+    team_names = [team for obj in (case.object_of(ref), *pods, namespace) if obj is not None for team in teams(obj)]
+    return f"{team_names[0]}, owner of {ref}" if team_names else ""
 
 
-def _of_platform(about: TargetRef) -> bool:
-    return about.namespace == SYSTEM or about.kind == kinds.NODE.kind
+def _is_platform_object(ref: TargetRef) -> bool:
+    return ref.namespace == SYSTEM or ref.kind == kinds.NODE.kind
 
 
-def _expanded(text: str, values: Mapping[str, str]) -> str:
+def _try_expand(text: str, values: Mapping[str, str]) -> str:
     try:
         return expand(text, values)
     except Refusal:

@@ -1,4 +1,4 @@
-"""What a diagnosis says to a person: the verdict first, then evidence, what was ruled out, and what was not seen."""
+"""The diagnosis report: verdict, evidence, checks that were ruled out, and missing evidence."""
 
 from __future__ import annotations
 
@@ -24,23 +24,23 @@ from incident_commander.evidence.evidence import Evidence
 
 @dataclass(frozen=True, slots=True)
 class Root:
-    """A cause that is believed, and what needs no other: its ``effects``, the likeliest first."""
+    """A confident root cause with its ``effects``, most likely first."""
 
     cause: Hypothesis
     effects: Sequence[Hypothesis]
     next_step: NextStep | None
-    """What to do about it."""
+    """The recommended action."""
     avoid: str
-    """What not to do about it."""
+    """Actions to avoid."""
     who: str
-    """Who can do it."""
+    """The party responsible for the fix."""
     to_change: ToChange | None = None
-    """Where to do it, if that is not the object of the cause."""
+    """The object to change, if it differs from the cause's object."""
 
 
 @dataclass(frozen=True, slots=True)
 class Lead:
-    """A complaint that may be the cause: the likeliest one that nobody knows."""
+    """The source of the most relevant error message, and advice for it, when no cause was identified."""
 
     about: TargetRef | None
     next_step: NextStep
@@ -48,7 +48,10 @@ class Lead:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """``roots`` are confident, best first; ``suspicions`` are below the bar, and no effect of a root."""
+    """A diagnosis prepared for display.
+
+    ``roots`` are the confident causes, best first. ``suspicions`` have low confidence and are not effects of a root.
+    """
 
     subject: str
     captured_at: datetime
@@ -58,30 +61,30 @@ class Report:
     suspicions: Sequence[Hypothesis]
     ruled_out: Sequence[Examined]
     looked_at: Mapping[str, int]
-    """Objects by ``Kind.resource``; ``logs``, ``logLines``, ``series``, ``alerts``. Without what there is none of."""
+    """Non-zero counts of objects by ``Kind.resource``, and of ``logs``, ``logLines``, ``series`` and ``alerts``."""
     not_seen: Sequence[str]
     changes: Sequence[Change] = ()
-    """What changed and what was seen of it, the oldest first."""
+    """Changes and symptoms, oldest first."""
     alerts: Sequence[Alerts] = ()
-    """The most important first."""
+    """Alert groups, most important first."""
     series: Sequence[Driving] = ()
-    """What the first hypothesis cites of them."""
+    """The time series that the first hypothesis cites."""
     clues: Sequence[Citation] = ()
-    """Where a person would go on when no cause is named."""
+    """Starting points for an investigation if no cause was identified."""
     lead: Lead | None = None
-    """What stands out when no cause is named."""
+    """The most relevant error if no cause was identified."""
     order: Order = field(default_factory=Order)
-    """Which series moved first."""
+    """The order in which series changed."""
     undecided: Sequence[Examined] = ()
-    """Questions without an answer that could change the verdict."""
+    """Checks that lacked evidence and could change the verdict."""
     concerned: frozenset[str] = frozenset()
-    """What the first cause is about, and its effects, as ``Kind/namespace/name``."""
+    """The objects of the first cause and its effects, as ``Kind/namespace/name``."""
 
 
 def report_of(subject: str, workup: Workup) -> Report:
-    """The report about ``subject``, which names the target, the namespace or the bundle."""
+    """Build the report. ``subject`` names the target, namespace or bundle."""
     evidence, hypotheses = workup.case.evidence, workup.diagnosis.hypotheses
-    roots, rest = _roots(workup)
+    roots, rest = _split_roots(workup)
     unknown = next((h for h in hypotheses if h.cause is Cause.UNKNOWN), None)
     headline = unknown.summary if unknown is not None else "nothing was found"
     if roots:
@@ -98,58 +101,58 @@ def report_of(subject: str, workup: Workup) -> Report:
         suspicions=rest,
         ruled_out=ruled_out,
         undecided=undecided(ruled_out, roots[0].cause.cause if roots else None),
-        looked_at=_looked_at(evidence),
+        looked_at=_count_evidence(evidence),
         not_seen=list(evidence.gaps),
-        changes=[_marked(change) for change in timeline(evidence)],
+        changes=[_mark_truncation(change) for change in timeline(evidence)],
         alerts=grouped(workup.case, concerned),
         concerned=concerned,
         series=driving(evidence, hypotheses[0]) if hypotheses else (),
         order=order(evidence),
-        lead=_lead(unknown) if unknown is not None and not roots else None,
+        lead=_build_lead(unknown) if unknown is not None and not roots else None,
         clues=[] if unknown is None or workup.verdict is Verdict.HEALTHY else unknown.evidence,
     )
 
 
-def _lead(unknown: Hypothesis) -> Lead | None:
+def _build_lead(unknown: Hypothesis) -> Lead | None:
     step = next_step(unknown) if "remedy" in unknown.facts else None
     return Lead(unknown.object, step) if step is not None else None
 
 
-def _marked(change: Change) -> Change:
-    """With ``…`` where the message of an event goes on."""
-    told = change.evidence
-    whole = f"{told.path}: {told.value}" if told is not None else ""
-    goes_on = len(whole) > len(change.text) and whole.startswith(change.text)
-    return replace(change, text=f"{change.text}…") if goes_on else change
+def _mark_truncation(change: Change) -> Change:
+    """Append ``…`` to a timeline entry whose event message was truncated."""
+    citation = change.evidence
+    full_text = f"{citation.path}: {citation.value}" if citation is not None else ""
+    is_truncated = len(full_text) > len(change.text) and full_text.startswith(change.text)
+    return replace(change, text=f"{change.text}…") if is_truncated else change
 
 
-def _roots(workup: Workup) -> tuple[list[Root], list[Hypothesis]]:
-    """The confident ones that no other of them explains; and what remains, neither a root nor an effect of one."""
+def _split_roots(workup: Workup) -> tuple[list[Root], list[Hypothesis]]:
+    """Split the hypotheses into confident root causes and those that are neither a root nor an effect of one."""
     hypotheses = workup.diagnosis.hypotheses
-    places = [n for n, h in enumerate(hypotheses) if h.cause is not Cause.UNKNOWN]
+    indices = [n for n, h in enumerate(hypotheses) if h.cause is not Cause.UNKNOWN]
     roots: list[Root] = []
-    told: set[int] = set()
-    for n in places:
-        if hypotheses[n].confidence >= BAR and n not in told:
-            effects = sorted(workup.effects[n] - told)
-            told |= {n, *effects}
+    reported: set[int] = set()
+    for n in indices:
+        if hypotheses[n].confidence >= BAR and n not in reported:
+            effects = sorted(workup.effects[n] - reported)
+            reported |= {n, *effects}
             cause = hypotheses[n]
             explained = [hypotheses[m] for m in effects]
             finding = workup.findings[n] if workup.findings else None
             step = next_step(cause, finding)
-            where = None if finding is not None and finding.reason_is_guess else to_change(workup.case, cause, step)
-            who = mender(cause, workup.case)
-            roots.append(Root(cause, explained, pointed(step, where), avoided(cause), who, where))
-    return roots, [hypotheses[n] for n in places if n not in told]
+            target = None if finding is not None and finding.reason_is_guess else to_change(workup.case, cause, step)
+            responsible = mender(cause, workup.case)
+            roots.append(Root(cause, explained, pointed(step, target), avoided(cause), responsible, target))
+    return roots, [hypotheses[n] for n in indices if n not in reported]
 
 
-def _looked_at(evidence: Evidence) -> dict[str, int]:
+def _count_evidence(evidence: Evidence) -> dict[str, int]:
     series = sum(len(s) for s in evidence.series.values()) + sum(len(m.series) for m in evidence.metrics.values())
-    found = {
+    counts = {
         **{resource: len(objects) for resource, objects in evidence.objects.items()},
         "logs": len(evidence.logs),
         "logLines": sum(len(log.lines) for log in evidence.logs),
         "series": series,
         "alerts": len(evidence.alerts),
     }
-    return {what: amount for what, amount in found.items() if amount}
+    return {name: amount for name, amount in counts.items() if amount}

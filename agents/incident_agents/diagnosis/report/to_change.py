@@ -1,6 +1,6 @@
-"""The object to change, where that is another than the one in which the cause shows: a Secret, a ConfigMap, a Role.
+"""Find the object to change, such as a Secret, ConfigMap or Role, if it is not the object that shows the failure.
 
-What a diagnosis advises and cites is followed to where it stands. Nothing is named unless that is one object alone.
+Candidates come from the remedy's target and the cited evidence. An object is reported only if it is unambiguous.
 """
 
 from __future__ import annotations
@@ -24,22 +24,22 @@ from incident_commander.evidence.evidence import reference, target_of
 from incident_commander.ports import Object
 
 _TARGET = re.compile(r"(?P<kind>\w+)[ /](?:(?P<place>[^/]+)/)?(?P<name>[^/]+)")
-_NAME = 253
-_FACTS = {"secret": kinds.SECRET, "configMap": kinds.CONFIG_MAP}
-_OF_ADDRESSES = (Cause.DEPENDENCY_ADDRESS_WRONG, Cause.GATEWAY_MISROUTED, Cause.SERVICE_WRONG_PORT)
-"""A setting that they cite is the one that is wrong."""
-_OF_PROGRAMS = (Cause.CRASH_LOOP, Cause.CRASH_AFTER_ROLLOUT, Cause.BAD_COMMAND, Cause.APPLICATION_ERROR)
-"""A line that they cite says what the program does not accept."""
-_OF_MOUNTS = re.compile(r"permission denied|not permitted|read-only|EACCES|EROFS|is a directory", re.IGNORECASE)
-"""It is how a file is mounted then, and not what it holds."""
+_MAX_NAME_LENGTH = 253
+_KIND_BY_FACT = {"secret": kinds.SECRET, "configMap": kinds.CONFIG_MAP}
+_ADDRESS_CAUSES = (Cause.DEPENDENCY_ADDRESS_WRONG, Cause.GATEWAY_MISROUTED, Cause.SERVICE_WRONG_PORT)
+"""Causes that cite the wrong setting itself."""
+_APPLICATION_CAUSES = (Cause.CRASH_LOOP, Cause.CRASH_AFTER_ROLLOUT, Cause.BAD_COMMAND, Cause.APPLICATION_ERROR)
+"""Causes that cite a log line about what the application rejects."""
+_MOUNT_ERROR = re.compile(r"permission denied|not permitted|read-only|EACCES|EROFS|is a directory", re.IGNORECASE)
+"""Errors about how a file is mounted rather than about its content."""
 _WORD = re.compile(r"[\w./-]*\w")
-_IN_NAMESPACE = re.compile(r"(?P<kind>\w+)/(?P<place>[^/]+)/(?P<name>[^/]+)")
-_LOGIN = re.compile(r"PASS(?:WORD|WD)?(?![A-Z])|PWD|DSN$|(?:DATABASE|DB)_UR[IL]$", re.IGNORECASE)
+_NAMESPACED_REF = re.compile(r"(?P<kind>\w+)/(?P<place>[^/]+)/(?P<name>[^/]+)")
+_CREDENTIAL_NAME = re.compile(r"PASS(?:WORD|WD)?(?![A-Z])|PWD|DSN$|(?:DATABASE|DB)_UR[IL]$", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
 class ToChange:
-    """``key``, and the variable or file that a container reads it as, are empty where no single one is known."""
+    """An object to change. ``key`` and ``read_as`` (the variable or file name) are empty unless unambiguous."""
 
     object: TargetRef
     key: str = ""
@@ -50,21 +50,28 @@ class ToChange:
 
 
 def to_change(case: Case, cause: Hypothesis, step: NextStep | None) -> ToChange | None:
-    """None where it is the object of the cause, where that is restarted or rolled back, or where nothing tells."""
+    """Return the object to change, or None if it is unknown or is the cause's own object.
+
+    For advice to restart or roll back, only an explicit target is considered.
+    """
     if step is None:
         return None
     remedies = [step.remedy] if step.remedy is not None else parse_targets(step.words, cause.summary)
     if remedies is None:
         return None
-    found = _one(_advised(case, cause, remedies))
-    if found is None and "kubectl rollout" not in f"{step.words} {step.command}":
-        meant = _secrets(case, cause) if any(remedy.target == WORKLOAD_SECRET for remedy in remedies) else ()
-        found = _one(_cited(case, cause)) or _one(_said(case, cause)) or _one(meant)
-    return found if found is not None and str(found.object) != str(cause.object) else None
+    result = _select_unique(_resolve_target(case, cause, remedies))
+    if result is None and "kubectl rollout" not in f"{step.words} {step.command}":
+        secrets = _find_secrets(case, cause) if any(remedy.target == WORKLOAD_SECRET for remedy in remedies) else ()
+        result = (
+            _select_unique(_find_address_sources(case, cause))
+            or _select_unique(_find_mentioned_inputs(case, cause))
+            or _select_unique(secrets)
+        )
+    return result if result is not None and str(result.object) != str(cause.object) else None
 
 
 def pointed(step: NextStep | None, found: ToChange | None) -> NextStep | None:
-    """The same advice with the place that it is about, where it does not name that itself."""
+    """Prefix the advice with the object to change, unless the advice already names it."""
     if (
         step is None
         or found is None
@@ -72,105 +79,120 @@ def pointed(step: NextStep | None, found: ToChange | None) -> NextStep | None:
     ):
         return step
     key = f", key {found.key}" if found.key else ""
-    read = f" (read as {found.read_as})" if found.read_as not in ("", found.key) else ""
-    place = f"It stands in {found.object.kind} {found.object.name}{key}{read}"
-    return replace(step, words=f"{place}. {step.words}")
+    alias = f" (read as {found.read_as})" if found.read_as not in ("", found.key) else ""
+    location = f"The setting is in {found.object.kind} {found.object.name}{key}{alias}"
+    return replace(step, words=f"{location}. {step.words}")
 
 
-def _one(ties: Iterable[ToChange]) -> ToChange | None:
-    found = list(ties)
-    if len({str(one.object) for one in found}) != 1 or not found[0].object.name:
+def _select_unique(candidates: Iterable[ToChange]) -> ToChange | None:
+    items = list(candidates)
+    if len({str(item.object) for item in items}) != 1 or not items[0].object.name:
         return None
-    return found[0] if len({one.key for one in found}) == 1 else ToChange(found[0].object)
+    return items[0] if len({item.key for item in items}) == 1 else ToChange(items[0].object)
 
 
-def _advised(case: Case, cause: Hypothesis, remedies: Iterable[Remedy]) -> Iterator[ToChange]:
-    """The first that the advice has changed, of those that were read or that pods refer to."""
-    place = cause.object.namespace or "" if cause.object is not None else ""
+def _resolve_target(case: Case, cause: Hypothesis, remedies: Iterable[Remedy]) -> Iterator[ToChange]:
+    """Yield the matches for the first remedy target that exists in the evidence or is referenced by the pods."""
+    namespace = cause.object.namespace or "" if cause.object is not None else ""
     for remedy in remedies:
-        if (named := _TARGET.fullmatch(remedy.target)) is None:
+        if (target := _TARGET.fullmatch(remedy.target)) is None:
             continue
-        referred = [
-            ToChange(_ref(kind, place, named["name"]), cause.facts.get("key", ""))
-            for fact, kind in _FACTS.items()
-            if (kind.kind, cause.facts.get(fact)) == (named["kind"], named["name"])
+        from_facts = [
+            ToChange(_build_ref(kind, namespace, target["name"]), cause.facts.get("key", ""))
+            for fact, kind in _KIND_BY_FACT.items()
+            if (kind.kind, cause.facts.get(fact)) == (target["kind"], target["name"])
         ]
-        given = [
-            _of(pod, one)
-            for pod, _, own in _speakers(case, cause)
-            for one in own
-            if _is(named, one.kind.kind, one.name)
+        from_inputs = [
+            _convert_input(pod, source)
+            for pod, _, sources in _list_cited_lines(case, cause)
+            for source in sources
+            if _matches_target(target, source.kind.kind, source.name)
         ]
-        read = (one for objects in case.evidence.objects.values() for one in objects if not remedy.creates_target)
-        alike = [one for one in read if _is(named, fields.text(one, "kind"), fields.name(one))]
-        near = [one for one in alike if fields.namespace(one) == (named["place"] or place)]
-        if found := referred or given or [ToChange(target_of(one)) for one in near or alike]:
-            yield from found
+        existing = (obj for objects in case.evidence.objects.values() for obj in objects if not remedy.creates_target)
+        same_name = [obj for obj in existing if _matches_target(target, fields.text(obj, "kind"), fields.name(obj))]
+        same_namespace = [obj for obj in same_name if fields.namespace(obj) == (target["place"] or namespace)]
+        if matches := from_facts or from_inputs or [ToChange(target_of(obj)) for obj in same_namespace or same_name]:
+            yield from matches
             return
 
 
-def _is(named: re.Match[str], kind: str, name: str) -> bool:
-    return (named["kind"], named["name"]) == (kind, name)
+def _matches_target(target: re.Match[str], kind: str, name: str) -> bool:
+    return (target["kind"], target["name"]) == (kind, name)
 
 
-def _cited(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
-    """Where a wrong address stands: in an entry of a ConfigMap, or in a variable that is taken from one."""
-    for cited in cause.evidence if cause.cause in _OF_ADDRESSES else ():
-        of = _IN_NAMESPACE.fullmatch(cited.ref) if cited.kind is CitationKind.OBJECT else None
-        kind = kinds.kind_named(of["kind"]) if of is not None else None
-        if of is None or kind is None:
+def _find_address_sources(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
+    """Yield the ConfigMap entries that hold a cited wrong address, directly or through an environment variable."""
+    for citation in cause.evidence if cause.cause in _ADDRESS_CAUSES else ():
+        ref = _NAMESPACED_REF.fullmatch(citation.ref) if citation.kind is CitationKind.OBJECT else None
+        kind = kinds.kind_named(ref["kind"]) if ref is not None else None
+        if ref is None or kind is None:
             continue
         name, key = "", ""
-        if kind is kinds.CONFIG_MAP and cited.path.startswith("data."):
-            name, key = of["name"], cited.path.removeprefix("data.")
-        elif cited.path.endswith(".configMapRef.name"):
-            name = cited.value
-        elif cited.path.endswith(".valueFrom"):
-            taken = citing.value_at(case.find(kind, of["place"], of["name"]) or {}, f"{cited.path}.configMapKeyRef")
-            name, key = fields.text(taken, "name"), fields.text(taken, "key")
+        if kind is kinds.CONFIG_MAP and citation.path.startswith("data."):
+            name, key = ref["name"], citation.path.removeprefix("data.")
+        elif citation.path.endswith(".configMapRef.name"):
+            name = citation.value
+        elif citation.path.endswith(".valueFrom"):
+            key_ref = citing.value_at(
+                case.find(kind, ref["place"], ref["name"]) or {}, f"{citation.path}.configMapKeyRef"
+            )
+            name, key = fields.text(key_ref, "name"), fields.text(key_ref, "key")
         if name:
-            yield ToChange(_ref(kinds.CONFIG_MAP, of["place"], name), key)
+            yield ToChange(_build_ref(kinds.CONFIG_MAP, ref["place"], name), key)
 
 
-def _said(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
-    """What the variables and files are made of that the program names in the first line that is cited of it."""
-    for pod, line, own in _speakers(case, cause)[:1] if cause.cause in _OF_PROGRAMS else ():
-        words = set(_WORD.findall(line)) if _OF_MOUNTS.search(line) is None else set()
-        yield from (_of(pod, one) for one in own if any(map(one.is_called, words)))
+def _find_mentioned_inputs(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
+    """Yield the sources of the variables and files that the first cited log line mentions."""
+    for pod, line, sources in _list_cited_lines(case, cause)[:1] if cause.cause in _APPLICATION_CAUSES else ():
+        tokens = set(_WORD.findall(line)) if _MOUNT_ERROR.search(line) is None else set()
+        yield from (_convert_input(pod, source) for source in sources if any(map(source.is_called, tokens)))
 
 
-def _secrets(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
-    """Those that the program is given, of a login those that can hold one; or that with which a volume is mounted.
+def _find_secrets(case: Case, cause: Hypothesis) -> Iterator[ToChange]:
+    """Yield the Secrets that the container reads, or that a failed CSI mount uses.
+
+    For a failed login, only keys that can hold a password qualify.
 
     https://kubernetes-csi.github.io/docs/secrets-and-credentials-storage-class.html
     """
     login = cause.cause is Cause.DATABASE_CREDENTIALS_INVALID
-    for pod, _, own in _speakers(case, cause):
-        held = (one for one in own if one.kind is kinds.SECRET)
-        yield from (_of(pod, one) for one in held if not login or not one.key or _LOGIN.search(one.read_as))
-    text = " ".join((cause.summary, *(cited.value for cited in cause.evidence)))
-    words = _WORD.findall(text) if cause.cause is Cause.VOLUME_MOUNT_FAILED else ()
-    for volume in (one for one in case.evidence.of(kinds.PERSISTENT_VOLUME) if fields.name(one) in words):
+    for pod, _, sources in _list_cited_lines(case, cause):
+        secrets = (source for source in sources if source.kind is kinds.SECRET)
+        yield from (
+            _convert_input(pod, source)
+            for source in secrets
+            if not login or not source.key or _CREDENTIAL_NAME.search(source.read_as)
+        )
+    text = " ".join((cause.summary, *(citation.value for citation in cause.evidence)))
+    tokens = _WORD.findall(text) if cause.cause is Cause.VOLUME_MOUNT_FAILED else ()
+    for volume in (obj for obj in case.evidence.of(kinds.PERSISTENT_VOLUME) if fields.name(obj) in tokens):
         for field in ("nodeStageSecretRef", "nodePublishSecretRef"):
             if ref := fields.strings(volume, "spec", "csi", field):
-                yield ToChange(_ref(kinds.SECRET, ref.get("namespace", ""), ref.get("name", "")))
+                yield ToChange(_build_ref(kinds.SECRET, ref.get("namespace", ""), ref.get("name", "")))
 
 
-def _speakers(case: Case, cause: Hypothesis) -> list[tuple[Object, str, list[Input]]]:
-    """The lines that are cited of the cause's own pods, each with its pod and what its container is given."""
-    found, own = [], case.by_ref.get(str(cause.object))
-    for cited in (one for one in cause.evidence if one.kind is CitationKind.LOG):
-        whose, _, name = cited.ref.removesuffix(":previous").rpartition("/")
-        pod = next((pod for pod in own.pods if reference(pod) == whose), None) if own is not None else None
+def _list_cited_lines(case: Case, cause: Hypothesis) -> list[tuple[Object, str, list[Input]]]:
+    """Return the pod, text and container inputs for each log line cited from the cause's workload."""
+    lines, workload = [], case.by_ref.get(str(cause.object))
+    for citation in (item for item in cause.evidence if item.kind is CitationKind.LOG):
+        pod_ref, _, name = citation.ref.removesuffix(":previous").rpartition("/")
+        pod = next((pod for pod in workload.pods if reference(pod) == pod_ref), None) if workload is not None else None
         container = pods.container(pod, name) if pod is not None else None
         if pod is not None and container is not None:
-            found.append((pod, cited.value, inputs(case, pod, container.spec)))
-    return found
+            lines.append((pod, citation.value, inputs(case, pod, container.spec)))
+    return lines
 
 
-def _of(pod: Object, one: Input) -> ToChange:
-    return ToChange(_ref(one.kind, fields.namespace(pod), one.name), one.key, one.read_as if one.key else "")
+def _convert_input(pod: Object, source: Input) -> ToChange:
+    return ToChange(
+        _build_ref(source.kind, fields.namespace(pod), source.name), source.key, source.read_as if source.key else ""
+    )
 
 
-def _ref(kind: Kind, place: str, name: str) -> TargetRef:
-    return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=place[:_NAME], name=name[:_NAME])
+def _build_ref(kind: Kind, namespace: str, name: str) -> TargetRef:
+    return TargetRef(
+        api_version=kind.api_version,
+        kind=kind.kind,
+        namespace=namespace[:_MAX_NAME_LENGTH],
+        name=name[:_MAX_NAME_LENGTH],
+    )

@@ -1,1 +1,1 @@
-"""What is visibly wrong: alerts, failures, log lines, health. For analysers, the engine and the report."""
+"""Observable symptoms (alerts, failures, log lines and health), shared by the analysers, engine and report."""

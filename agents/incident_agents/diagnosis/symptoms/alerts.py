@@ -1,4 +1,4 @@
-"""Alerts that fire about a workload: somebody measured that it is not well, whatever its pods look like."""
+"""Match firing alerts to workloads. An alert can show a problem that pod status does not."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from incident_commander.api.statement import Severity
 from incident_commander.intake.severity import severity_of
 from incident_commander.intake.target import candidates
 
-_OF_OBJECTS = re.compile(
+_STATUS_ALERT = re.compile(
     r"replicas|rollout|generation|notready|crashloop|restart|containerwaiting|imagepull|scheduled|jobfailed|podpending",
     re.IGNORECASE,
 )
-"""In the names of alerts: what the objects themselves show, where it is so."""
-_OF_SCRAPING = re.compile(r"scrap|target.?(down|missing|absent|disappeared|discovery)", re.IGNORECASE)
-"""In what alerts say: that Prometheus cannot read somebody's metrics. Whom it cannot reach may serve all others."""
-_OF_APPLICATIONS = (
+"""Names of alerts that can be checked against Kubernetes object status."""
+_SCRAPE_ALERT = re.compile(r"scrap|target.?(down|missing|absent|disappeared|discovery)", re.IGNORECASE)
+"""Alerts about failed scrapes. A target that Prometheus cannot reach may still serve its clients."""
+_APPLICATION_LABELS = (
     "namespace",
     "exported_namespace",
     "app",
@@ -32,44 +32,44 @@ _OF_APPLICATIONS = (
     "destination_workload_namespace",
     "service_name",
 )
-"""Labels by which applications, not Kubernetes, say who they are."""
+"""Labels that identify a workload in application metrics."""
 
 
 @once
 def alerted(case: Case) -> Iterator[tuple[Alert, Workload]]:
-    """What fires now about the target or, without one, about a workload that was asked about."""
+    """Yield each firing alert with its workload, limited to the target or the diagnosed namespace."""
     subjects = subjects_of(case)
     for alert in case.alerts:
-        workload = _about(case, subjects, alert) if fires(case, alert) else None
+        workload = _find_workload(case, subjects, alert) if fires(case, alert) else None
         if workload is not None and case.asked_about(workload.ref, workload.namespace):
             yield alert, workload
 
 
 def unfounded(alert: Alert) -> bool:
-    """Whether good health contradicts the alert: it tells of what would be seen here, or only of scraping."""
+    """Return True if healthy object status overrides the alert: it concerns only object status or scraping."""
     return of_objects(alert) or of_scraping(alert)
 
 
 def of_objects(alert: Alert) -> bool:
-    """Whether it tells of what the objects themselves show."""
-    return _OF_OBJECTS.search(alert.name) is not None
+    """Return True if the alert can be checked against Kubernetes object status."""
+    return _STATUS_ALERT.search(alert.name) is not None
 
 
 def of_scraping(alert: Alert) -> bool:
-    """Whether it tells that Prometheus cannot read somebody's metrics."""
-    return any(_OF_SCRAPING.search(text) for text in (alert.name, *alert.annotations.values()))
+    """Return True if the alert reports a failed Prometheus scrape."""
+    return any(_SCRAPE_ALERT.search(text) for text in (alert.name, *alert.annotations.values()))
 
 
 def fires(case: Case, alert: Alert, *, any_severity: bool = False) -> bool:
-    """Whether it fires now, and as more than information."""
+    """Return True if the alert is firing. Info alerts are ignored unless ``any_severity`` is set."""
     if severity_of(alert.labels) is Severity.INFO and not any_severity:
-        return False  # nobody is called for it
-    # Prometheus sends as the end when the alert is over unless it is sent again; Alertmanager's zero is the year 1.
-    over = alert.ends_at is not None and alert.starts_at < alert.ends_at <= case.now
-    return alert.status is AlertStatus.FIRING and not over
+        return False  # info alerts do not page
+    # Prometheus sets endsAt to when the alert expires unless resent. Alertmanager's zero time is the year 1.
+    expired = alert.ends_at is not None and alert.starts_at < alert.ends_at <= case.now
+    return alert.status is AlertStatus.FIRING and not expired
 
 
-def _about(case: Case, subjects: Subjects, alert: Alert) -> Workload | None:
+def _find_workload(case: Case, subjects: Subjects, alert: Alert) -> Workload | None:
     objects = candidates(alert.labels)
     for ref in (*objects.refs, *objects.guesses):
         obj = case.object_of(ref)
@@ -77,10 +77,13 @@ def _about(case: Case, subjects: Subjects, alert: Alert) -> Workload | None:
             obj = case.topology.scale_target(obj)
         if obj is None:
             continue
-        found = behind_service(case, obj) if ref.kind == "Service" else case.workload_of(obj)
-        if found is not None:
-            return found
-    own = {label: alert.labels[label] for label in _OF_APPLICATIONS if label in alert.labels}
-    named, place = subjects.of(own), alert.labels.get("exported_namespace") or alert.labels.get("namespace")
-    workload = case.by_ref.get(named)
-    return workload if workload is not None and place in (None, workload.namespace) else None
+        owner = behind_service(case, obj) if ref.kind == "Service" else case.workload_of(obj)
+        if owner is not None:
+            return owner
+    app_labels = {label: alert.labels[label] for label in _APPLICATION_LABELS if label in alert.labels}
+    workload_ref, namespace = (
+        subjects.of(app_labels),
+        alert.labels.get("exported_namespace") or alert.labels.get("namespace"),
+    )
+    workload = case.by_ref.get(workload_ref)
+    return workload if workload is not None and namespace in (None, workload.namespace) else None

@@ -1,4 +1,4 @@
-"""Who answers requests without errors now, by what is measured: whatever his log said before is over."""
+"""Find workloads whose metrics show error-free requests, which makes their earlier log errors obsolete."""
 
 from __future__ import annotations
 
@@ -7,22 +7,26 @@ from datetime import timedelta
 from incident_agents.diagnosis.case import Case
 from incident_agents.diagnosis.metrics.movements import failing_shares
 
-_LATELY, _AT_LAST = timedelta(minutes=5), timedelta(minutes=2)
-"""How long it must have gone well; and of shares over a window, which speak of the minutes before, how long at last."""
-_OVER_WINDOW = "request_error_ratio"
-_FEW, _LEAST = 0.002, 2
-"""The share of requests that may fail, and the number of values that must say so."""
+_HEALTHY_PERIOD, _WINDOWED_HEALTHY_PERIOD = timedelta(minutes=5), timedelta(minutes=2)
+"""The required error-free period. It is shorter for windowed ratios, which already cover earlier minutes."""
+_WINDOWED_QUERY = "request_error_ratio"
+_MAX_ERROR_RATIO, _MIN_SAMPLES = 0.002, 2
+"""The tolerated error ratio, and the number of samples that must confirm it."""
 
 
 def answering(case: Case) -> frozenset[str]:
-    """The workloads (by reference) whose requests have been measured for the last minutes and went well.
+    """Return references of the workloads that served requests without errors in the last minutes.
 
-    Where nobody asks there is no share of failures, and nothing is known. Series of pods that are gone say nothing.
+    A workload without traffic has no error ratio and is not included. Series of deleted pods are ignored.
     """
-    well: set[str] = set()
-    ill: set[str] = set()
-    for moved in failing_shares(case):
-        since = (case.now - (_AT_LAST if moved.name == _OVER_WINDOW else _LATELY)).timestamp()
-        if late := [value for at, value in moved.points if at >= since]:
-            (well if len(late) >= _LEAST and max(late) <= _FEW else ill).add(moved.subject)
-    return frozenset(well - ill)
+    healthy: set[str] = set()
+    unhealthy: set[str] = set()
+    for series in failing_shares(case):
+        since = (
+            case.now - (_WINDOWED_HEALTHY_PERIOD if series.name == _WINDOWED_QUERY else _HEALTHY_PERIOD)
+        ).timestamp()
+        if recent := [value for at, value in series.points if at >= since]:
+            (healthy if len(recent) >= _MIN_SAMPLES and max(recent) <= _MAX_ERROR_RATIO else unhealthy).add(
+                series.subject
+            )
+    return frozenset(healthy - unhealthy)

@@ -1,4 +1,4 @@
-"""What looks wrong in a listing and is not, in a few words each: people ask because of it."""
+"""Explain states that look like failures in ``kubectl get`` but are harmless."""
 
 from __future__ import annotations
 
@@ -10,32 +10,34 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import claims_of
 from incident_commander.ports import Object
 
-_REASONS = 3
+_MAX_REASONS = 3
 
 
 def left_over(case: Case) -> list[str]:
-    """Of failed pods, for where their workloads are known to be well."""
-    asked = (w for w in case.workloads if case.asked_about(w.ref, w.namespace) and w.health.healthy)
-    failed = [pod for w in asked for pod in w.pods if pods.phase(pod) == "Failed"]
+    """Describe the Failed pods that remain from workloads that are now healthy."""
+    healthy = (w for w in case.workloads if case.asked_about(w.ref, w.namespace) and w.health.healthy)
+    failed = [pod for w in healthy for pod in w.pods if pods.phase(pod) == "Failed"]
     if not failed:
         return []
-    why = ", ".join(sorted({_ended_for(pod) for pod in failed})[:_REASONS])
-    who = f"{len(failed)} pods ({why}) are" if len(failed) > 1 else f"pod {fields.name(failed[0])} ({why}) is"
-    return [f"{who} only left over: others took over"]
+    reasons = ", ".join(sorted({_get_failure_reason(pod) for pod in failed})[:_MAX_REASONS])
+    subject = (
+        f"{len(failed)} pods ({reasons}) are" if len(failed) > 1 else f"pod {fields.name(failed[0])} ({reasons}) is"
+    )
+    return [f"{subject} left over and already replaced"]
 
 
-def _ended_for(pod: Object) -> str:
-    return fields.text(pod, "status", "reason") or next((one.reason for one in pods.troubles(pod)), "Failed")
+def _get_failure_reason(pod: Object) -> str:
+    return fields.text(pod, "status", "reason") or next((problem.reason for problem in pods.troubles(pod)), "Failed")
 
 
 def waiting(case: Case) -> list[str]:
-    """Of a claim that no pod uses yet, and of a workload that whoever scales it keeps at zero.
+    """Describe a PVC that waits for its first consumer, and a workload that its autoscaler keeps at zero.
 
     https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
     """
     used = {(fields.namespace(pod), claim) for pod in case.evidence.of(kinds.POD) for claim in claims_of(pod)}
     claims = [
-        f"claim {fields.name(claim)} is Pending by design until a pod that uses it is scheduled (WaitForFirstConsumer)"
+        f"PVC {fields.name(claim)} is Pending by design until a pod that uses it is scheduled (WaitForFirstConsumer)"
         for claim in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM)
         if case.asked_about(reference(claim), fields.namespace(claim))
         and fields.text(claim, "status", "phase") == "Pending"
@@ -43,10 +45,10 @@ def waiting(case: Case) -> list[str]:
         and case.events(claim, "WaitForFirstConsumer")
     ]
     idle = [
-        f"{w.ref} is at zero as {fields.text(maker, 'kind')} {fields.name(maker)} wants it"
+        f"{w.ref} is intentionally scaled to zero by {fields.text(scaler, 'kind')} {fields.name(scaler)}"
         for w in case.workloads
         if case.asked_about(w.ref, w.namespace)
         and fields.integer(w.object, "spec", "replicas") == 0
-        and (maker := taken_over(case).get(w.ref)) is not None
+        and (scaler := taken_over(case).get(w.ref)) is not None
     ]
     return [*claims[:1], *idle[:1]]

@@ -1,4 +1,4 @@
-"""Whom a workload calls that is ready, while the workload is not, or fails: his pods may be the ones to mend."""
+"""Find dependencies that look ready but may be the reason that their caller fails."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from incident_commander.ports import Object
 
 
 class Change(NamedTuple):
-    """Of a ConfigMap that he reads, of a Secret, or else a release."""
+    """A ConfigMap edit, a Secret edit or, if neither field is set, a release."""
 
     at: datetime
     edit: ConfigEdit | None = None
@@ -32,7 +32,7 @@ class Change(NamedTuple):
 
 
 class ChangedCallee(NamedTuple):
-    """Somebody who calls him, directly or not, or reads a store that he helps to fill, suffers since that change."""
+    """A dependency whose change preceded the failure of a direct or indirect caller, or of a reader of its data."""
 
     caller: Workload
     callee: Workload
@@ -41,64 +41,69 @@ class ChangedCallee(NamedTuple):
 
 @once
 def changed_callees(case: Case) -> Iterator[ChangedCallee]:
-    """Who is well since a change, right after which one who calls him, and was left alone, began to suffer."""
-    changes = {one.ref: change for one in case.workloads if (change := _last_change(one)) is not None}
+    """Yield the ready dependencies that changed just before an unchanged caller began to fail."""
+    changes = {
+        workload.ref: change for workload in case.workloads if (change := _find_last_change(workload)) is not None
+    }
     for caller in case.workloads if changes else ():
-        own = changes.get(caller.ref)
+        caller_change = changes.get(caller.ref)
         changed = below(calls(case), caller.ref).intersection(changes)
-        if not changed and not case.sick_of(caller) and len(feeding := feeders(case, caller) & changes.keys()) == 1:
-            changed = frozenset(feeding)
-        for callee in _ready(case, changed):
+        if not changed and not case.sick_of(caller) and len(producers := feeders(case, caller) & changes.keys()) == 1:
+            changed = frozenset(producers)
+        for callee in _filter_healthy(case, changed):
             change = changes[callee.ref]
-            if own is not None and own.at > change.at - TOGETHER:
+            if caller_change is not None and caller_change.at > change.at - TOGETHER:
                 continue
-            if change.at > (case.symptom_at or case.now) or _shares(caller, change):
+            if change.at > (case.symptom_at or case.now) or _reads_changed_secret(caller, change):
                 continue
             if suffers_since(case, caller, change.at):
                 yield ChangedCallee(caller, callee, change)
 
 
 def feeders(case: Case, reader: Workload) -> set[str]:
-    """The others who use its stores and may fill them, and whom they call for that."""
-    known = calls(case)
-    stores = {ref for ref in known[reader.ref] if kind_of(case.by_ref[ref])}
-    writers = {ref for ref, called in known.items() if called & stores and ref != reader.ref}
-    return writers.union(*(below(known, ref) for ref in writers)) - above(known, reader.ref) - {reader.ref}
+    """Return the other clients of the reader's data stores, which may write to them, and their dependencies."""
+    call_graph = calls(case)
+    stores = {ref for ref in call_graph[reader.ref] if kind_of(case.by_ref[ref])}
+    writers = {ref for ref, called in call_graph.items() if called & stores and ref != reader.ref}
+    return writers.union(*(below(call_graph, ref) for ref in writers)) - above(call_graph, reader.ref) - {reader.ref}
 
 
 def suffers_since(case: Case, caller: Workload, at: datetime) -> bool:
-    """Failures may begin just before a revision is on record: ``Recreate`` ends the old pods first."""
+    """Return True if the caller began to fail shortly after ``at``.
+
+    Errors may start just before a revision is recorded, because ``Recreate`` stops the old pods first.
+    """
     if case.sick_of(caller):
         return (since := unready_since(case, caller)) is not None and at <= since <= at + SOON
     return fails_since(case, caller, at - TOGETHER, SOON)
 
 
-def _shares(caller: Workload, change: Change) -> bool:
-    """Whether the caller reads that Secret too: then it is he who has missed the change."""
-    read = {source for pod in caller.living for source in read_by(fields.mapping(pod, "spec"))}
-    return change.secret is not None and (kinds.SECRET, fields.name(change.secret[0])) in read
+def _reads_changed_secret(caller: Workload, change: Change) -> bool:
+    """Return True if the caller also reads the changed Secret, in which case the caller is the outdated side."""
+    sources = {source for pod in caller.living for source in read_by(fields.mapping(pod, "spec"))}
+    return change.secret is not None and (kinds.SECRET, fields.name(change.secret[0])) in sources
 
 
 @once
 def unchanged_callees(case: Case, caller: Workload) -> Iterator[Workload]:
-    """Of one without a ready pod, and without a change: whom it calls that has no data, no change and no trouble."""
+    """Yield the stateless, unchanged and healthy dependencies of an unchanged caller that has no ready pods."""
     if not caller.ready and case.sick_of(caller) and is_unchanged(caller):
-        for callee in _ready(case, calls(case)[caller.ref]):
+        for callee in _filter_healthy(case, calls(case)[caller.ref]):
             stateless = callee.kind == "Deployment" and not kind_of(callee) and not has_claims(callee.object)
-            further = below(calls(case), callee.ref) - {caller.ref}
-            if stateless and is_unchanged(callee) and len(_ready(case, further)) == len(further):
+            downstream = below(calls(case), callee.ref) - {caller.ref}
+            if stateless and is_unchanged(callee) and len(_filter_healthy(case, downstream)) == len(downstream):
                 yield callee
 
 
 def suspected(case: Case) -> Iterator[str]:
-    """References of all these, as far as the target is their caller."""
-    yield from (one.callee.ref for one in changed_callees(case) if one.caller.ref in case.target_refs)
+    """Yield references of the target's dependencies that look ready but may cause its failure."""
+    yield from (candidate.callee.ref for candidate in changed_callees(case) if candidate.caller.ref in case.target_refs)
     for caller in (w for w in case.workloads if w.ref in case.target_refs and not case.evidence.logs):
         yield from (callee.ref for callee in unchanged_callees(case, caller))
 
 
-def _last_change(workload: Workload) -> Change | None:
-    """A restart, which people try first, is none."""
+def _find_last_change(workload: Workload) -> Change | None:
+    """Return the workload's last configuration edit or release. A plain restart is not a change."""
     if (edit := edited(workload)) is not None:
         return Change(edit.at, edit)
     released, secret = releases(workload.revisions), rekeyed(workload)
@@ -108,10 +113,10 @@ def _last_change(workload: Workload) -> Change | None:
     return Change(since) if since is not None else None
 
 
-def _ready(case: Case, refs: frozenset[str]) -> list[Workload]:
-    return [one for ref in sorted(refs) if (one := case.by_ref[ref]).ready and not case.sick_of(one)]
+def _filter_healthy(case: Case, refs: frozenset[str]) -> list[Workload]:
+    return [workload for ref in sorted(refs) if (workload := case.by_ref[ref]).ready and not case.sick_of(workload)]
 
 
 def is_unchanged(workload: Workload) -> bool:
-    """Neither released lately, nor does it read what was edited."""
+    """Return True if the workload has no recent release or ConfigMap edit."""
     return not workload.recent_release and edited(workload) is None

@@ -1,4 +1,4 @@
-"""The ConfigMap or Secret that the pods of a workload read, and that somebody edited right before they got ill."""
+"""Find ConfigMap and Secret edits that preceded a workload's failure."""
 
 from __future__ import annotations
 
@@ -21,13 +21,13 @@ from incident_commander.evidence.trim import applied_data
 from incident_commander.evidence.versions import versions_of
 from incident_commander.ports import Object
 
-_APPLIES = "kubectl-client-side-apply"
-_CLOCKS = timedelta(minutes=1)
+_APPLY_MANAGER = "kubectl-client-side-apply"
+_MAX_CLOCK_SKEW = timedelta(minutes=1)
 
 
 @dataclass(frozen=True, slots=True)
 class ConfigEdit:
-    """``place`` is that of its author among the ``managedFields``; ``keys`` differ from what was applied last."""
+    """A ConfigMap edit. ``place`` is its index in ``managedFields``; ``keys`` differ from the last applied data."""
 
     config_map: Object
     by: str
@@ -39,89 +39,96 @@ class ConfigEdit:
 
     @property
     def facts(self) -> dict[str, str]:
-        """Who changed what, as a finding tells it."""
+        """The author and the changed keys, as facts for a finding."""
         return {"changedBy": tool(self.by), "changedKeys": ", ".join(self.keys)}
 
 
 def edited(workload: Workload) -> ConfigEdit | None:
-    """The last such edit; none where a release came after it, or where no pod can have felt it."""
+    """Return the last recent ConfigMap edit, unless a release followed it or no pod can have loaded it."""
     released = releases(workload.revisions)
     # A rollout that only changes a checksum annotation delivers the edit; it is not a separate release.
     since = next((new.since for new, old in pairwise(released) if not same_program(new, old)), None)
     began = workload.symptom_at or workload.now
-    found = [
+    edits = [
         edit
-        for edit in _edits(workload)
+        for edit in _iter_edits(workload)
         if (since is None or since < edit.at)
-        and -_CLOCKS <= began - edit.at <= RECENT_ROLLOUT
-        and (not edit.at_start or any(_tried_after(pod, edit.at) for pod in workload.living))
+        and -_MAX_CLOCK_SKEW <= began - edit.at <= RECENT_ROLLOUT
+        and (not edit.at_start or any(_has_start_attempt_since(pod, edit.at) for pod in workload.living))
     ]
-    return max(found, key=lambda edit: edit.at, default=None)
+    return max(edits, key=lambda edit: edit.at, default=None)
 
 
 def was_restarted_for_edit(workload: Workload) -> bool:
     """Return True if the newest revision only restarted the pods after a ConfigMap edit."""
-    known = workload.revisions
-    return len(known) > 1 and same_program(known[0], known[1]) and edited(workload) is not None
+    history = workload.revisions
+    return len(history) > 1 and same_program(history[0], history[1]) and edited(workload) is not None
 
 
 def describe_helm_upgrade(workload: Workload) -> dict[str, str]:
     """Return facts about the ConfigMap that a recent Helm upgrade changed together with the pod template."""
-    for edit in _edits(workload) if workload.recent_release else ():
+    for edit in _iter_edits(workload) if workload.recent_release else ():
         if release := find_upgraded_release(edit.config_map, workload.object, workload.revisions):
             return {"changedConfigMap": fields.name(edit.config_map), "upgradedRelease": release}
     return {}
 
 
 def rekeyed(workload: Workload) -> tuple[Object, Edit] | None:
-    """The Secret that was changed last, lately, and with which pods of it have started since."""
-    read = {
+    """Return the most recently edited Secret that the workload's pods have loaded, with the edit."""
+    names = {
         name for pod in workload.living for kind, name in read_by(fields.mapping(pod, "spec")) if kind == kinds.SECRET
     }
-    found = [
+    edits = [
         (secret, edit)
-        for name in sorted(read)
+        for name in sorted(names)
         if (secret := workload.evidence.find(kinds.SECRET, workload.namespace, name)) is not None
         and (edit := last_alteration(secret)) is not None
         and (workload.symptom_at or workload.now) - edit.at <= RECENT_ROLLOUT
-        and any(_tried_after(pod, edit.at) for pod in workload.living)
+        and any(_has_start_attempt_since(pod, edit.at) for pod in workload.living)
     ]
-    return max(found, key=lambda one: one[1].at, default=None)
+    return max(edits, key=lambda pair: pair[1].at, default=None)
 
 
 def needs_start(workload: Workload, edit: ConfigEdit) -> bool:
-    """Whether pods go on with it until they are replaced: they cannot but, or were replaced to get it, and run on."""
-    made = [fields.created(pod) for pod in workload.living if all(c.running and not c.restarts for c in _own(pod))]
-    return edit.at_start or any(at is not None and at >= edit.at for at in made)
+    """Return True if pods must restart to reload the ConfigMap.
+
+    That is so if they read it only at startup, or if they were replaced after the edit and have kept running.
+    """
+    creation_times = [
+        fields.created(pod)
+        for pod in workload.living
+        if all(c.running and not c.restarts for c in _iter_app_containers(pod))
+    ]
+    return edit.at_start or any(at is not None and at >= edit.at for at in creation_times)
 
 
-def _own(pod: Object) -> Iterator[pods.Container]:
+def _iter_app_containers(pod: Object) -> Iterator[pods.Container]:
     return (container for container in pods.containers(pod) if not container.init)
 
 
-def _edits(workload: Workload) -> Iterator[ConfigEdit]:
+def _iter_edits(workload: Workload) -> Iterator[ConfigEdit]:
     template = ("spec",) if workload.kind == "Pod" else ("spec", "template", "spec")
     for (kind, name), at_start in read_by(fields.mapping(workload.object, *template)).items():
-        found = workload.evidence.find(kind, workload.namespace, name) if kind == kinds.CONFIG_MAP else None
-        born = fields.created(found) if found is not None else None
-        if found is None or born is None:
+        config_map = workload.evidence.find(kind, workload.namespace, name) if kind == kinds.CONFIG_MAP else None
+        created_at = fields.created(config_map) if config_map is not None else None
+        if config_map is None or created_at is None:
             continue
-        now, before = fields.strings(found, "data"), applied_data(found)
-        keys = tuple(sorted(key for key, value in before.items() if now.get(key) != value))
-        for place, entry in enumerate(fields.items(found, "metadata", "managedFields")):
-            at, by = fields.moment(entry, "time"), fields.text(entry, "manager")
-            if at is None or by == FIELD_MANAGER_EXECUTOR:
+        current, applied = fields.strings(config_map, "data"), applied_data(config_map)
+        keys = tuple(sorted(key for key, value in applied.items() if current.get(key) != value))
+        for index, entry in enumerate(fields.items(config_map, "metadata", "managedFields")):
+            at, manager = fields.moment(entry, "time"), fields.text(entry, "manager")
+            if at is None or manager == FIELD_MANAGER_EXECUTOR:
                 continue
-            if at - born > BORN or (keys and by != _APPLIES):
-                yield ConfigEdit(found, by, at, place, keys, at_start)
+            if at - created_at > BORN or (keys and manager != _APPLY_MANAGER):
+                yield ConfigEdit(config_map, manager, at, index, keys, at_start)
 
 
 def outdated(workload: Workload) -> str:
-    """The ConfigMap or Secret, as ``Kind/name``, that was changed after all of its pods had read it; else empty.
+    """Return the ConfigMap or Secret (``Kind/name``) that changed after all pods loaded it, or an empty string.
 
-    Environments are read when a container starts, and so are certificates by nearly every program.
+    Environment variables are read only at container start. Most applications treat certificates the same way.
     """
-    containers = [container for pod in workload.living for container in _own(pod)]
+    containers = [container for pod in workload.living for container in _iter_app_containers(pod)]
     starts = [fields.moment(container.status, "state", "running", "startedAt") for container in containers]
     latest = max((start for start in starts if start is not None), default=None)
     if latest is None or None in starts:
@@ -130,13 +137,15 @@ def outdated(workload: Workload) -> str:
     changed = [
         (at, f"{kind.kind}/{name}")
         for (kind, name), at_start in sources
-        if (at_start or kind == kinds.SECRET) and (at := _changed_at(workload, kind, name)) is not None and at > latest
+        if (at_start or kind == kinds.SECRET)
+        and (at := _get_change_time(workload, kind, name)) is not None
+        and at > latest
     ]
     return max(changed, default=(latest, ""))[1]
 
 
-def _changed_at(workload: Workload, kind: Kind, name: str) -> datetime | None:
-    """By the object itself, or, where nobody may read it, by the journal of changes."""
+def _get_change_time(workload: Workload, kind: Kind, name: str) -> datetime | None:
+    """Return the time of the last change, from the object or, if it is not readable, from the change journal."""
     source = workload.evidence.find(kind, workload.namespace, name)
     versions = versions_of(workload.evidence.versions, kind, workload.namespace, name)
     edit = last_edit(source)
@@ -147,8 +156,8 @@ def _changed_at(workload: Workload, kind: Kind, name: str) -> datetime | None:
     return max(times, default=None)
 
 
-def _tried_after(pod: Object, at: datetime) -> bool:
-    """Whether a container of the pod started, ended or was to start after that time."""
+def _has_start_attempt_since(pod: Object, at: datetime) -> bool:
+    """Return True if one of the pod's containers started or exited after ``at``, or is waiting to start."""
     for container in pods.containers(pod):
         times = [fields.moment(container.status, "state", "running", "startedAt")]
         times += [

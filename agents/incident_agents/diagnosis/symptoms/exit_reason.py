@@ -1,4 +1,4 @@
-"""The line that says why a program ended: among louder ones, before its farewell, and not what only wraps it."""
+"""Find the log line that explains why a container exited, skipping shutdown messages and wrapper errors."""
 
 from __future__ import annotations
 
@@ -18,26 +18,26 @@ from incident_commander.evidence.logs.heads import Kind, head_of, level_in
 from incident_commander.evidence.logs.levels import Level, relayed, thrown
 from incident_commander.ports import Object
 
-_CALM = (Level.TRACE, Level.DEBUG, Level.INFO)
-_INSTEAD = re.compile(
+_INFO_LEVELS = (Level.TRACE, Level.DEBUG, Level.INFO)
+_FALLBACK = re.compile(
     r"[,;:.(-] ?(?:so |now |and )?(?:using|falling back|defaulting|continuing|ignoring|skipping|assuming"
     r"|starting (?:with|anew|from))\b",
     re.IGNORECASE,
 )
-"""What a program lacked and could do without: it went on."""
-_TAIL = 400
-"""Lines before the end in which the reason is looked for."""
-_NEAR = 6
-"""Records: what is known to end programs is the reason for what is thrown so soon after it, if that says no other."""
+"""Wording that shows that the application continued with a fallback."""
+_MAX_TAIL_LINES = 400
+"""How much of the end of a log is searched."""
+_MAX_RECORD_DISTANCE = 6
+"""A known fatal error explains an unrecognised exception that follows within this many log records."""
 
 
-_RULE = "---"
-"""At the end of a line: what is said stands below."""
+_HEADING_SUFFIX = "---"
+"""A line that ends in this is a heading for the message below it."""
 
 
 @dataclass(frozen=True, slots=True)
 class ExitReason:
-    """Why a container ended. ``said`` is short; ``known`` is None where nobody knows what it means."""
+    """Why a container exited. ``said`` is a log excerpt; ``known`` is None if no known error matches."""
 
     cited: Citation
     said: str
@@ -45,27 +45,27 @@ class ExitReason:
 
     @property
     def error(self) -> KnownError | None:
-        """What it means, where that is known."""
+        """The matching known error, if any."""
         return self.known.error if self.known is not None else None
 
     @property
     def named(self) -> str:
-        """The setting, option or library that it names."""
+        """The setting, option or library that the message names."""
         return self.known.named if self.known is not None else ""
 
     @property
     def advice(self) -> dict[str, str]:
-        """What to do about it, as facts."""
+        """The ``remedy`` and ``avoid`` facts of the known error."""
         return self.known.advice if self.known is not None else {}
 
     @property
     def meaning(self) -> str:
-        """What it comes to, where its words do not say it."""
+        """The known error's explanation in parentheses, or an empty string."""
         return self.known.meaning if self.known is not None else ""
 
     @property
     def settled(self) -> bool:
-        """Whether it is known what it means, and that is nobody else's trouble."""
+        """Whether the error is known and local to the container, rather than caused by a dependency."""
         if self.error is None or not self.error.everyday:
             return self.error is not None
         failure = failure_in(self.cited.value)
@@ -76,89 +76,95 @@ class ExitReason:
 class _Line:
     text: str
     before: str
-    """The line above, where this one goes on with it."""
+    """The preceding line, for messages that span two lines."""
     record: int
     level: Level
-    loud: bool
+    is_fatal: bool
 
 
 @dataclass(frozen=True, slots=True)
-class _Known:
+class _LineMatch:
     line: _Line
-    told: Told
+    result: Told
 
 
 def exit_reason(case: Case, pod: Object, container: str, limit: int) -> ExitReason | None:
-    """What a container said last that tells why it ended; ``limit``: characters of ``said``."""
+    """Return the log line that best explains the container's exit, with an excerpt of up to ``limit`` characters."""
     for log in case.logs(pod, container):
-        if (known := _known(log)) is not None:
-            whole = known.told.said.string
-            text = known.line.text if whole in known.line.text else whole
-            return _understood(log, known.line.text, text, known.told, limit)
-    complaints = weightiest(case, pod, container, at_least=COMPLAINT)
-    for log, line in [(log, line) for log, line in complaints if not _went_on(line, level_in(line))][:1]:
-        text = _announced(log, line)
-        return _understood(log, line, text, first_of(EVERYDAY, text), limit)
+        if (match := _find_known_error(log)) is not None:
+            matched_text = match.result.said.string
+            text = match.line.text if matched_text in match.line.text else matched_text
+            return _build_reason(log, match.line.text, text, match.result, limit)
+    errors = weightiest(case, pod, container, at_least=COMPLAINT)
+    for log, line in [(log, line) for log, line in errors if not _is_recoverable(line, level_in(line))][:1]:
+        text = _get_full_message(log, line)
+        return _build_reason(log, line, text, first_of(EVERYDAY, text), limit)
     return None
 
 
-def _went_on(text: str, level: Level) -> bool:
-    return level < Level.FATAL and _INSTEAD.search(text) is not None
+def _is_recoverable(text: str, level: Level) -> bool:
+    return level < Level.FATAL and _FALLBACK.search(text) is not None
 
 
-def _understood(log: Log, line: str, text: str, told: Told | None, limit: int) -> ExitReason:
-    return ExitReason(citing.of_log(log, line), gist(text, limit, about=told.said.re if told else None), told)
+def _build_reason(log: Log, line: str, text: str, match: Told | None, limit: int) -> ExitReason:
+    return ExitReason(citing.of_log(log, line), gist(text, limit, about=match.said.re if match else None), match)
 
 
-def _announced(log: Log, line: str) -> str:
-    """The line, with the next one where that says what it is about; or that alone where the line says nothing."""
-    place = max(n for n, one in enumerate(log.lines) if one == line) if line in log.lines else len(log.lines)
-    following = next((one for one in log.lines[place + 1 : place + 3] if one.strip()), "")
-    if not following or empty(following) or head_of(following.encode("utf-8", "replace")).level in _CALM:
+def _get_full_message(log: Log, line: str) -> str:
+    """Return the message for an error line, using the next line if this one only introduces it."""
+    index = max(n for n, text in enumerate(log.lines) if text == line) if line in log.lines else len(log.lines)
+    following = next((text for text in log.lines[index + 1 : index + 3] if text.strip()), "")
+    if not following or empty(following) or head_of(following.encode("utf-8", "replace")).level in _INFO_LEVELS:
         return line
     if line.endswith(":"):
         return f"{line} {following}"
-    return following if wraps(line) or line.endswith(_RULE) else line
+    return following if wraps(line) or line.endswith(_HEADING_SUFFIX) else line
 
 
-def _known(log: Log) -> _Known | None:
-    """The line with a known meaning that counts, unless something worse was thrown later."""
-    tail = log.lines[-_TAIL:]
-    possible = possible_in("\n".join(tail).lower())
-    found: list[_Known] = []
-    worse = 0
-    for line in _lines(tail) if possible else ():
-        if (known := _meaning(possible, line)) is not None:
-            found.append(known)
-        elif line.loud and not (empty(line.text) or wraps(line.text)):
-            worse = line.record + (_NEAR if first_of(EVERYDAY, line.text) is not None else 0)
-    wanted = [error for error in EVERYDAY if any(one.told.error.unless == error.name for one in found)]
-    found += [_Known(line, told) for line in (_lines(tail) if wanted else ()) if (told := first_of(wanted, line.text))]
-    names = {one.told.error.name for one in found}
-    found = [one for one in found if one.told.error.unless not in names]
-    sure = [one for one in found if one.line.level is not Level.WARN] or found
-    near = [one for one in sure if one.line.record >= worse - _NEAR]
-    alike = [one for one in found if near and one.told.error is near[-1].told.error]
+def _find_known_error(log: Log) -> _LineMatch | None:
+    """Return the known error that best explains the exit, unless an unrelated fatal error follows it."""
+    tail = log.lines[-_MAX_TAIL_LINES:]
+    candidates = possible_in("\n".join(tail).lower())
+    matches: list[_LineMatch] = []
+    last_fatal_record = 0
+    for line in _parse_lines(tail) if candidates else ():
+        if (line_match := _match_line(candidates, line)) is not None:
+            matches.append(line_match)
+        elif line.is_fatal and not (empty(line.text) or wraps(line.text)):
+            last_fatal_record = line.record + (_MAX_RECORD_DISTANCE if first_of(EVERYDAY, line.text) is not None else 0)
+    overriding = [error for error in EVERYDAY if any(match.result.error.unless == error.name for match in matches)]
+    matches += [
+        _LineMatch(line, override)
+        for line in (_parse_lines(tail) if overriding else ())
+        if (override := first_of(overriding, line.text))
+    ]
+    names = {match.result.error.name for match in matches}
+    matches = [match for match in matches if match.result.error.unless not in names]
+    severe = [match for match in matches if match.line.level is not Level.WARN] or matches
+    recent = [match for match in severe if match.line.record >= last_fatal_record - _MAX_RECORD_DISTANCE]
+    same_error = [match for match in matches if recent and match.result.error is recent[-1].result.error]
     return min(
-        reversed(alike), key=lambda one: (wraps(one.line.text), one.told.error.place(one.told.said)), default=None
+        reversed(same_error),
+        key=lambda match: (wraps(match.line.text), match.result.error.place(match.result.said)),
+        default=None,
     )
 
 
-def _meaning(possible: list[KnownError], line: _Line) -> _Known | None:
-    if _went_on(line.text, line.level):
+def _match_line(candidates: list[KnownError], line: _Line) -> _LineMatch | None:
+    if _is_recoverable(line.text, line.level):
         return None
-    if line.level in _CALM:
-        possible = [error for error in possible if error.quiet]
-    found = first_of(possible, line.text)
-    if found is None and line.before:
-        found = first_of(possible, f"{line.before} {line.text}")
-        if found is not None and not found.said.start() < len(line.before) < found.said.end():
+    if line.level in _INFO_LEVELS:
+        candidates = [error for error in candidates if error.quiet]
+    match = first_of(candidates, line.text)
+    if match is None and line.before:
+        match = first_of(candidates, f"{line.before} {line.text}")
+        if match is not None and not match.said.start() < len(line.before) < match.said.end():
             return None
-    return _Known(line, found) if found is not None else None
+    return _LineMatch(line, match) if match is not None else None
 
 
-def _lines(tail: Sequence[str]) -> Iterator[_Line]:
-    """Each with the level of its record."""
+def _parse_lines(tail: Sequence[str]) -> Iterator[_Line]:
+    """Yield each line with the index and level of its log record."""
     level, record, before = Level.UNKNOWN, 0, ""
     for text in tail:
         if traced(text):
@@ -166,6 +172,6 @@ def _lines(tail: Sequence[str]) -> Iterator[_Line]:
         head = head_of(text.encode("utf-8", "replace"))
         if head.kind in (Kind.START, Kind.THROWN, Kind.CATEGORY):
             level, record = max(head.level, relayed(head.message)), record + 1
-        loud = head.kind is Kind.THROWN or level is Level.FATAL or thrown(head.message)
-        yield _Line(text, before, record, level, loud)
+        is_fatal = head.kind is Kind.THROWN or level is Level.FATAL or thrown(head.message)
+        yield _Line(text, before, record, level, is_fatal)
         before = text

@@ -1,6 +1,6 @@
-"""Why an alert fires though nothing is wrong: Kubernetes' own state says it, or the alert is no alarm at all.
+"""Explain benign alerts: those that Kubernetes state contradicts, and those that do not report a problem.
 
-An alert that tells of requests, errors or anything else that objects do not show is never explained by them.
+Object status never explains an alert about requests, errors or anything else that it cannot show.
 """
 
 from __future__ import annotations
@@ -29,19 +29,19 @@ from incident_commander.intake.severity import severity_of
 from incident_commander.intake.target import candidates
 from incident_commander.ports import Object
 
-_SHOWN = 5
-"""Sentences; the page has room for no more."""
-_NAMED = 3
-_WORKING = {"scheduler": "Scheduled", "controllermanager": "SuccessfulCreate"}
-"""Parts of the control plane, as names of alerts have them, and the event by which each shows that it works."""
-_PASSING = (kinds.POD, kinds.JOB, kinds.REPLICA_SET)
-"""What comes and goes: that one does not exist any more is no loss."""
-_LASTING = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.REPLICA_SET)
+_MAX_SENTENCES = 5
+"""More do not fit on one screen."""
+_MAX_LISTED = 3
+_ACTIVITY_EVENTS = {"scheduler": "Scheduled", "controllermanager": "SuccessfulCreate"}
+"""Maps a control plane component, as spelled in alert names, to the event reason that shows it is working."""
+_TRANSIENT_KINDS = (kinds.POD, kinds.JOB, kinds.REPLICA_SET)
+"""Kinds that are routinely deleted, so their absence is not a failure."""
+_CONTROLLER_KINDS = (kinds.DEPLOYMENT, kinds.STATEFUL_SET, kinds.DAEMON_SET, kinds.REPLICA_SET)
 
 
 @dataclass(frozen=True, slots=True)
 class Explanation:
-    """``words`` go on after "fires". ``lasts``: it stays true, so that nobody has to look again."""
+    """Why an alert is benign. ``words`` follows "is firing"; ``lasts`` means that no recheck is needed."""
 
     words: str
     lasts: bool = True
@@ -50,182 +50,194 @@ class Explanation:
 
 
 def explanations(case: Case) -> list[str]:
-    """A sentence for each reason, with the alerts that it explains, and the objects that they are about."""
-    found: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
+    """Return one sentence per benign reason, listing its alerts and their objects."""
+    by_reason: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
     for alert in case.told:
         if fires(case, alert, any_severity=True) and (why := explanation(case, alert)) is not None:
-            names, objects = found.setdefault(why.words, ({}, {}))
+            names, objects = by_reason.setdefault(why.words, ({}, {}))
             names[alert.name] = None
             if why.subject:
                 objects[why.subject] = None
     sentences = [
-        f"{_listed([*names])} {'fires' if len(names) == 1 else 'fire'} "
-        f"{f'about {_listed([*objects])}, ' if objects else ''}{why}"
-        for why, (names, objects) in found.items()
+        f"{_format_list([*names])} {'is' if len(names) == 1 else 'are'} firing "
+        f"{f'for {_format_list([*objects])}, ' if objects else ''}{why}"
+        for why, (names, objects) in by_reason.items()
     ]
-    more = len(sentences) - _SHOWN
-    return [*sentences[:_SHOWN], *([f"{more} more reasons explain other alerts"] if more > 0 else [])]
+    more = len(sentences) - _MAX_SENTENCES
+    return [*sentences[:_MAX_SENTENCES], *([f"{more} more reasons explain other alerts"] if more > 0 else [])]
 
 
 def all_explained(case: Case) -> bool:
-    """Whether alerts fire, and each of them has a harmless reason that lasts."""
+    """Return True if alerts are firing and each has a permanent benign explanation."""
     firing = [explanation(case, alert) for alert in case.told if fires(case, alert, any_severity=True)]
-    return bool(firing) and all(why is not None and why.lasts for why in firing)
+    return bool(firing) and all(reason is not None and reason.lasts for reason in firing)
 
 
 @once
 def unexplained(case: Case) -> Iterator[Alert]:
-    """Those that call somebody about what was asked about, and that neither good health nor any reason contradicts."""
-    place, anything = case.evidence.namespace, case.evidence.target is None
+    """Yield the firing alerts in scope that have no benign explanation and are not about status or scraping."""
+    namespace, has_no_target = case.evidence.namespace, case.evidence.target is None
     attributed = [alert for alert, _ in alerted(case)]
     for alert in case.alerts:
-        here = anything and place in (None, alert.labels.get("namespace", place))
-        if (case.called or here or alert in attributed) and fires(case, alert) and not unfounded(alert):
+        in_scope = has_no_target and namespace in (None, alert.labels.get("namespace", namespace))
+        if (case.called or in_scope or alert in attributed) and fires(case, alert) and not unfounded(alert):
             yield from [alert] if explanation(case, alert) is None else []
 
 
 def gone_namespace(case: Case, namespace: str | None) -> bool:
-    """Whether there is no such namespace, or it is being deleted.
+    """Return True if the namespace does not exist or is being deleted.
 
-    Every cluster has the namespace ``default``: a list without it is not a list of all.
+    Every cluster has a ``default`` namespace, so a list without it is incomplete.
     """
-    whole = case.find(kinds.NAMESPACE, "", "default") is not None
-    if not namespace or not whole or kinds.NAMESPACE.resource in case.evidence.partial:
+    is_complete = case.find(kinds.NAMESPACE, "", "default") is not None
+    if not namespace or not is_complete or kinds.NAMESPACE.resource in case.evidence.partial:
         return False
-    found = case.find(kinds.NAMESPACE, "", namespace)
-    return found is None or bool(fields.text(found, "metadata", "deletionTimestamp"))
+    obj = case.find(kinds.NAMESPACE, "", namespace)
+    return obj is None or bool(fields.text(obj, "metadata", "deletionTimestamp"))
 
 
 def explanation(case: Case, alert: Alert) -> Explanation | None:
-    """Why it fires though nothing is wrong; None where nothing tells."""
-    return case.once(("explanation", id(alert)), lambda: next(_explained(case, alert), None))
+    """Return why the alert is benign, or None if there is no such explanation."""
+    return case.once(("explanation", id(alert)), lambda: next(_iter_explanations(case, alert), None))
 
 
-def _explained(case: Case, alert: Alert) -> Iterator[Explanation]:
+def _iter_explanations(case: Case, alert: Alert) -> Iterator[Explanation]:
     if is_signal(alert):
-        yield Explanation("on purpose: it shows that alerting works, or silences others")
+        yield Explanation("by design: it tests the alerting pipeline or inhibits other alerts")
         return
-    named = candidates(alert.labels)
-    if gone_namespace(case, named.namespace):
-        there = case.find(kinds.NAMESPACE, "", named.namespace or "") is not None
-        state = "is being deleted" if there else "does not exist in this cluster"
-        yield Explanation(f"about namespace {named.namespace}, which {state}")
-    refs = [ref for ref in named.refs if ref not in named.suggested]  # those need never have existed
+    objects = candidates(alert.labels)
+    if gone_namespace(case, objects.namespace):
+        exists = case.find(kinds.NAMESPACE, "", objects.namespace or "") is not None
+        state = "is being deleted" if exists else "does not exist in this cluster"
+        yield Explanation(f"for namespace {objects.namespace}, which {state}")
+    refs = [ref for ref in objects.refs if ref not in objects.suggested]  # guessed objects may never have existed
     for ref in refs:
-        if ref.kind != "Node" or _speaks_for(case, ref, {other.kind for other in refs} - {"Node"}):
-            yield from _of(case, alert, ref)
+        if ref.kind != "Node" or _is_node_subject(case, ref, {other.kind for other in refs} - {"Node"}):
+            yield from _explain_object(case, alert, ref)
     if severity_of(alert.labels) is Severity.INFO:
         yield Explanation("for information only")
     if of_scraping(alert):
-        yield from _unscraped(case, alert, named.refs)
-    if _FAILED_PODS.search(alert.name) and not named.refs and named.namespace:
-        yield from _of_failed(case, alert, named.namespace)
-    if "overcommit" in alert.name.lower() and not named.refs:
-        yield Explanation("to warn of the failure of a node: all pods have found room", lasts=False)
+        yield from _explain_scrape_failure(case, alert, objects.refs)
+    if _FAILED_PODS.search(alert.name) and not objects.refs and objects.namespace:
+        yield from _explain_failed_pods(case, alert, objects.namespace)
+    if "overcommit" in alert.name.lower() and not objects.refs:
+        yield Explanation("as a capacity warning in case a node fails: all pods are currently scheduled", lasts=False)
 
 
 _FAILED_PODS = re.compile(r"(?i)pods?.{0,12}(?:failed|evicted)|(?:failed|evicted).{0,12}pod")
 
 
-def _of_failed(case: Case, alert: Alert, namespace: str) -> Iterator[Explanation]:
-    """An alert that counts the failed pods of a namespace: harmless where each of them is, and none is new."""
-    here = (pod for pod in case.evidence.of(kinds.POD) if fields.namespace(pod) == namespace)
-    ended = [pod for pod in here if pods.phase(pod) == "Failed"]
-    told = [found for pod in ended if not case.fresh(ended_at(pod)) for found in _of_pod(case, alert, pod)]
-    if len(told) == len(ended) and _all_read(case, kinds.POD, namespace):
-        yield from told[:1]
+def _explain_failed_pods(case: Case, alert: Alert, namespace: str) -> Iterator[Explanation]:
+    """Explain an alert on a namespace's failed pods if all of them are old and were replaced."""
+    in_namespace = (pod for pod in case.evidence.of(kinds.POD) if fields.namespace(pod) == namespace)
+    failed_pods = [pod for pod in in_namespace if pods.phase(pod) == "Failed"]
+    reasons = [
+        reason for pod in failed_pods if not case.fresh(ended_at(pod)) for reason in _explain_pod(case, alert, pod)
+    ]
+    if len(reasons) == len(failed_pods) and _is_list_complete(case, kinds.POD, namespace):
+        yield from reasons[:1]
 
 
-def _speaks_for(case: Case, node: TargetRef, others: set[str]) -> bool:
-    """Whether a node is what an alert is about, or took that with it; else it is only where that was measured."""
+def _is_node_subject(case: Case, node: TargetRef, others: set[str]) -> bool:
+    """Return True if the node is the alert's subject, or was removed together with the alert's pod.
+
+    Otherwise the node label only identifies where the metric was measured.
+    """
     ran_there = not others.isdisjoint(("Pod", "DaemonSet")) and "PersistentVolumeClaim" not in others
     return not others or (ran_there and case.object_of(node) is None)
 
 
-def _of(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explanation]:
+def _explain_object(case: Case, alert: Alert, ref: TargetRef) -> Iterator[Explanation]:
     kind = kinds.kind_of(ref.api_version, ref.kind)
     obj = case.object_of(ref)
     if kind is None:
         return
     if obj is None:
-        if (kind == kinds.NODE or (kind in _PASSING and of_objects(alert))) and _all_read(case, kind, ref.namespace):
-            yield Explanation(subject=f"{ref.kind} {ref.name}", words="which does not exist any more")
+        if (kind == kinds.NODE or (kind in _TRANSIENT_KINDS and of_objects(alert))) and _is_list_complete(
+            case, kind, ref.namespace
+        ):
+            yield Explanation(subject=f"{ref.kind} {ref.name}", words="which no longer exists")
         return
     if kind == kinds.POD:
-        yield from _of_pod(case, alert, obj)
+        yield from _explain_pod(case, alert, obj)
     elif kind == kinds.JOB:
-        yield from _of_job(case, obj)
+        yield from _explain_job(case, obj)
     elif kind == kinds.HORIZONTAL_POD_AUTOSCALER:
-        least, most = (fields.integer(obj, "spec", part) for part in ("minReplicas", "maxReplicas"))
-        if least is not None and least == most and "max" in alert.name.lower():
+        minimum, maximum = (fields.integer(obj, "spec", part) for part in ("minReplicas", "maxReplicas"))
+        if minimum is not None and minimum == maximum and "max" in alert.name.lower():
             yield Explanation(
                 subject=f"HPA {ref.name}",
-                words=f"whose minimum and maximum are both {most}: it is always at its maximum",
+                words=f"whose minimum and maximum are both {maximum}: it is always at its maximum",
             )
         elif "max" in alert.name.lower() and fields.condition(obj, "ScalingLimited").get("status") == "False":
-            yield Explanation(subject=f"HPA {ref.name}", words="whose metrics ask for no more than it has", lasts=False)
-    elif of_objects(alert) and kind in _LASTING:
+            yield Explanation(subject=f"HPA {ref.name}", words="whose metrics require no more replicas", lasts=False)
+    elif of_objects(alert) and kind in _CONTROLLER_KINDS:
         workload = case.workload_of(obj)
         if workload is not None and workload.health.healthy:
-            how = "whose pods are all ready" if workload.ready else "which is to run no pods"
-            yield Explanation(subject=f"{ref.kind} {ref.name}", words=how, lasts=False)
+            state = "whose pods are all ready" if workload.ready else "which is scaled to zero"
+            yield Explanation(subject=f"{ref.kind} {ref.name}", words=state, lasts=False)
     elif kind == kinds.NODE and of_objects(alert) and fields.condition(obj, "Ready").get("status") == "True":
         yield Explanation(
             subject=f"Node {ref.name}",
-            words=f"which is ready{_since(case, fields.condition(obj, 'Ready'))}",
+            words=f"which is ready{_format_since(case, fields.condition(obj, 'Ready'))}",
             lasts=False,
         )
 
 
-def _of_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]:
-    name, place = fields.name(pod), fields.namespace(pod)
+def _explain_pod(case: Case, alert: Alert, pod: Object) -> Iterator[Explanation]:
+    name, namespace = fields.name(pod), fields.namespace(pod)
     if pods.phase(pod) == "Succeeded":
         yield Explanation(subject=f"Pod {name}", words="which has completed")
     elif pods.phase(pod) == "Failed":
-        why = fields.text(pod, "status", "reason") or fields.text(fields.condition(pod, "DisruptionTarget"), "reason")
-        ended = "were evicted" if why == "Evicted" else f"ended ({why})" if why else "failed"
+        reason = fields.text(pod, "status", "reason") or fields.text(
+            fields.condition(pod, "DisruptionTarget"), "reason"
+        )
+        outcome = "were evicted" if reason == "Evicted" else f"terminated ({reason})" if reason else "failed"
         workload = case.workload_of(pod)
         if workload is not None and workload.object is not pod and workload.health.healthy:
-            command = f"kubectl delete pods -n {place} --field-selector=status.phase=Failed"
+            command = f"kubectl delete pods -n {namespace} --field-selector=status.phase=Failed"
             yield Explanation(
-                f"about pods that {ended}{_ago(case, ended_at(pod))} and were replaced; delete them: {command}"
+                f"for pods that {outcome}{_format_ago(case, ended_at(pod))} and were replaced; delete them: {command}"
             )
     elif pods.terminating(pod) and not pods.lingers(pod, case.now):
         yield Explanation(subject=f"Pod {name}", words="which is being deleted")
-    elif _counts_cache(alert):
-        yield from _of_memory(case, pod, alert.labels.get("container", ""))
+    elif _may_count_page_cache(alert):
+        yield from _explain_page_cache(case, pod, alert.labels.get("container", ""))
     elif of_objects(alert) and pods.ready(pod) and not case.unwell(pod):
-        again = f"; {restart}" if (restart := last_restart(case, [pod])) else ""
+        restart_note = f"; {restart}" if (restart := last_restart(case, [pod])) else ""
         yield Explanation(
             subject=f"Pod {name}",
-            words=f"which is ready{_since(case, fields.condition(pod, 'Ready'))}{again}",
+            words=f"which is ready{_format_since(case, fields.condition(pod, 'Ready'))}{restart_note}",
             lasts=False,
         )
 
 
 def last_restart(case: Case, own: Iterable[Object]) -> str:
-    """When a container of these pods ended last, in words; empty where none has."""
+    """Describe the last container restart among the pods, or return an empty string if there was none."""
     statuses = (container.status for pod in own for container in pods.containers(pod))
     last = max(
-        filter(None, (fields.moment(one, "lastState", "terminated", "finishedAt") for one in statuses)), default=None
+        filter(None, (fields.moment(status, "lastState", "terminated", "finishedAt") for status in statuses)),
+        default=None,
     )
-    return f"its last restart was {_span(case.now - last)} ago" if last is not None else ""
+    return f"its last restart was {_format_duration(case.now - last)} ago" if last is not None else ""
 
 
-_MEMORY = re.compile(r"(?i)(?:container|pod).{0,12}memory")
-_OWN_MEMORY = re.compile(r"(?i)heap|jvm|oom|leak|grow|request|low|under")
-"""What is not told by how much of its limit a container uses."""
-_ROOMY, _POINTS = 0.7, 10
+_MEMORY_ALERT = re.compile(r"(?i)(?:container|pod).{0,12}memory")
+_OTHER_MEMORY_ALERT = re.compile(r"(?i)heap|jvm|oom|leak|grow|request|low|under")
+"""Memory alerts that are not about usage relative to the container's limit."""
+_MAX_WORKING_SET_RATIO, _MIN_SAMPLES = 0.7, 10
 
 
-def _counts_cache(alert: Alert) -> bool:
-    """Whether its rule may: it names that metric, or the alert is called after a container's memory."""
-    named = any("container_memory_usage_bytes" in text for text in (alert.generator_url, *alert.annotations.values()))
-    return named or bool(_MEMORY.search(alert.name) and not _OWN_MEMORY.search(alert.name))
+def _may_count_page_cache(alert: Alert) -> bool:
+    """Return True if the alert's metric or name suggests that it counts page cache as memory usage."""
+    uses_metric = any(
+        "container_memory_usage_bytes" in text for text in (alert.generator_url, *alert.annotations.values())
+    )
+    return uses_metric or bool(_MEMORY_ALERT.search(alert.name) and not _OTHER_MEMORY_ALERT.search(alert.name))
 
 
-def _of_memory(case: Case, pod: Object, name: str) -> Iterator[Explanation]:
-    """Who reads or writes files fills his limit with their cache, which the kernel takes back before it kills.
+def _explain_page_cache(case: Case, pod: Object, name: str) -> Iterator[Explanation]:
+    """Explain a memory alert caused by page cache, which the kernel reclaims before an OOM kill.
 
     https://docs.kernel.org/admin-guide/cgroup-v2.html#memory-interface-files
     """
@@ -234,25 +246,25 @@ def _of_memory(case: Case, pod: Object, name: str) -> Iterator[Explanation]:
         return
     limit = fields.quantity(container.spec, "resources", "limits", "memory")
     points, cite = working_set(case, workload, pod, name)
-    if limit and cite is not None and len(points) >= _POINTS and "working_set" in cite("").ref:
-        share = max(value for _, value in points) / float(limit)
-        if share <= _ROOMY:
+    if limit and cite is not None and len(points) >= _MIN_SAMPLES and "working_set" in cite("").ref:
+        ratio = max(value for _, value in points) / float(limit)
+        if ratio <= _MAX_WORKING_SET_RATIO:
             yield Explanation(
                 subject=f"Pod {fields.name(pod)}",
-                words=f"whose working set stays at {share:.0%} of its limit or below: a rule "
-                "on container_memory_usage_bytes counts the page cache too, which the kernel takes back",
+                words=f"whose working set stays at {ratio:.0%} of its limit or below: a rule "
+                "on container_memory_usage_bytes counts the page cache too, which the kernel can reclaim",
                 lasts=False,
             )
 
 
-def _of_job(case: Case, job: Object) -> Iterator[Explanation]:
+def _explain_job(case: Case, job: Object) -> Iterator[Explanation]:
     name = fields.name(job)
     if fields.flag(job, "spec", "suspend"):
         yield Explanation(subject=f"Job {name}", words="which is suspended")
     elif fields.condition(job, "Complete").get("status") == "True":
         yield Explanation(subject=f"Job {name}", words="which has completed")
     elif failed(job):
-        when, later = _ago(case, finished_at(job)), successor(case, job)
+        when, later = _format_ago(case, finished_at(job)), successor(case, job)
         delete = f"delete it: kubectl delete job {name} -n {fields.namespace(job)}"
         if later is not None:
             yield Explanation(
@@ -260,54 +272,54 @@ def _of_job(case: Case, job: Object) -> Iterator[Explanation]:
                 words=f"which failed{when}; {fields.name(later)} has completed since, so {delete}",
             )
         elif is_over(case, job):
-            yield Explanation(
-                subject=f"Job {name}", words=f"which failed{when}; unless its work is still missed, {delete}"
-            )
+            yield Explanation(subject=f"Job {name}", words=f"which failed{when}; unless it needs a rerun, {delete}")
 
 
-def _unscraped(case: Case, alert: Alert, refs: tuple[TargetRef, ...]) -> Iterator[Explanation]:
-    """Whom Prometheus cannot scrape may work: that it does is to be seen elsewhere."""
-    blind = "because Prometheus cannot scrape it, as on managed clusters"
-    for component, reason in _WORKING.items():
-        done = [event_time(e) for e in case.evidence.of(kinds.EVENT) if fields.text(e, "reason") == reason]
-        at = fields.parse_moment(max(done, default="")) if component in alert.name.lower() else None
+def _explain_scrape_failure(case: Case, alert: Alert, refs: tuple[TargetRef, ...]) -> Iterator[Explanation]:
+    """Explain a scrape alert, using other evidence that the target is working."""
+    prefix = "because Prometheus cannot scrape the component, which is common on managed clusters"
+    for component, reason in _ACTIVITY_EVENTS.items():
+        event_times = [event_time(e) for e in case.evidence.of(kinds.EVENT) if fields.text(e, "reason") == reason]
+        at = fields.parse_moment(max(event_times, default="")) if component in alert.name.lower() else None
         if at is not None and case.fresh(at) and at > alert.starts_at:
-            yield Explanation(f"{blind}; it works: its last {reason} was {_span(case.now - at)} ago")
+            yield Explanation(
+                f"{prefix}; it is working: its last {reason} event was {_format_duration(case.now - at)} ago"
+            )
     if not refs and not candidates(alert.labels).namespace:
-        yield Explanation(f"{blind}; nothing here shows that it does not work", lasts=False)
+        yield Explanation(f"{prefix}; there is no evidence that it is down", lasts=False)
     for ref in refs:
         obj = case.object_of(ref)
         workload = behind_service(case, obj) if obj is not None and ref.kind == "Service" else None
         workload = workload or (case.workload_of(obj) if obj is not None else None)
         if workload is not None and workload.health.healthy:
-            how = "whose pods are ready" if workload.ready else "which runs no pods"
-            yield Explanation(f"because Prometheus gets no metrics of {workload.ref}, {how}", lasts=False)
+            state = "whose pods are ready" if workload.ready else "which runs no pods"
+            yield Explanation(f"because Prometheus gets no metrics from {workload.ref}, {state}", lasts=False)
 
 
-def _all_read(case: Case, kind: Kind, namespace: str | None) -> bool:
-    """Whether an object that was not found does not exist: all of its kind were read, there where it would be."""
-    # Of what every cluster has an empty list is one that was not answered.
+def _is_list_complete(case: Case, kind: Kind, namespace: str | None) -> bool:
+    """Return True if the kind was fully listed, so that a missing object does not exist."""
+    # Every cluster has nodes, so an empty node list means that the request failed.
     return all_read(case.evidence, kind, namespace) and (kind != kinds.NODE or bool(case.evidence.of(kind)))
 
 
 def ended_at(pod: Object) -> datetime | None:
-    """When a failed pod ended, as far as its status says."""
-    turned = fields.moment(fields.condition(pod, "DisruptionTarget"), "lastTransitionTime")
-    ends = [fields.moment(c.status, "state", "terminated", "finishedAt") for c in pods.containers(pod)]
-    return turned or max((at for at in ends if at is not None), default=None)
+    """Return when a failed pod terminated, if its status records that."""
+    disrupted_at = fields.moment(fields.condition(pod, "DisruptionTarget"), "lastTransitionTime")
+    finish_times = [fields.moment(c.status, "state", "terminated", "finishedAt") for c in pods.containers(pod)]
+    return disrupted_at or max((at for at in finish_times if at is not None), default=None)
 
 
-def _since(case: Case, condition: Object) -> str:
+def _format_since(case: Case, condition: Object) -> str:
     at = fields.moment(condition, "lastTransitionTime")
-    return f", for {_span(case.now - at)} now" if at is not None and at < case.now else ""
+    return f", for {_format_duration(case.now - at)} now" if at is not None and at < case.now else ""
 
 
-def _ago(case: Case, at: datetime | None) -> str:
-    return f" {_span(case.now - at)} ago" if at is not None and at < case.now else ""
+def _format_ago(case: Case, at: datetime | None) -> str:
+    return f" {_format_duration(case.now - at)} ago" if at is not None and at < case.now else ""
 
 
-def _span(time: timedelta) -> str:
-    """In the largest unit of which there are two: ``3 days``, ``40 minutes``."""
+def _format_duration(time: timedelta) -> str:
+    """Format a duration in the largest unit that gives at least 2, such as ``3 days`` or ``40 minutes``."""
     seconds = int(time.total_seconds())
     for unit, length in (("days", 86400), ("hours", 3600), ("minutes", 60)):
         if seconds >= 2 * length:
@@ -315,7 +327,7 @@ def _span(time: timedelta) -> str:
     return f"{max(seconds, 0)} seconds"
 
 
-def _listed(names: list[str]) -> str:
-    more = [f"{len(names) - _NAMED} more"] if len(names) > _NAMED else []
-    *first, last = [*names[:_NAMED], *more]
+def _format_list(names: list[str]) -> str:
+    more = [f"{len(names) - _MAX_LISTED} more"] if len(names) > _MAX_LISTED else []
+    *first, last = [*names[:_MAX_LISTED], *more]
     return f"{', '.join(first)} and {last}" if first else last

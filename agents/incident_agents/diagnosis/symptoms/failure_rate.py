@@ -1,4 +1,4 @@
-"""How much of what a workload does fails, by its own log: requests answered with 5xx, and errors that it tells."""
+"""Estimate a workload's failure rate from the 5xx responses and errors in its logs."""
 
 from __future__ import annotations
 
@@ -26,155 +26,166 @@ _REQUEST = re.compile(
     r"|\b(?:HTTP[ :=]{1,2}|status=)(?P<alone>[1-5]\d\d)(?![\w.-])"
     r"|(?<![\w.-])(?<!\d[,:])(?P<before>[1-5]\d\d)\b[ |].{0,80}?\b(?:GET|POST|PUT|PATCH|DELETE|HEAD) +\"?/"
 )
-"""The status stands behind the path, or before the verb; there the milliseconds of a time (12:00:00,503) are none."""
-_VERBS = ("GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "HTTP", "status=")
+"""Matches a status after the path or before the method, but not the milliseconds in ``12:00:00,503``."""
+_REQUEST_MARKERS = ("GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "HTTP", "status=")
 _FAILED = re.compile(r"(?<![\w=\"'-])(?<!\b0 )(?:failed(?::| with\b)|failed to |error: )", re.IGNORECASE)
-"""How scripts, which have no levels, tell of it."""
-_CLOCK = re.compile(r".{0,30}?\d\d:\d\d:\d\d")
-"""What begins a record."""
-_OFTEN, _IN_A_ROW, _MUCH = 10, 5, 0.1
+"""Error wording in scripts that have no log levels."""
+_TIMESTAMP = re.compile(r".{0,30}?\d\d:\d\d:\d\d")
+"""A timestamp, which starts a log record."""
+_OFTEN, _MIN_CONSECUTIVE, _MIN_FAILURE_RATIO = 10, 5, 0.1
+_MAX_PAUSE_FACTOR = 10
 _PAUSE = timedelta(seconds=10)
-_UNTIL_NOW = 0.95
-"""Stricter than ``NOW``: a gateway goes on reporting for minutes that somebody behind it was gone, and is well."""
+_MIN_RECENCY = 0.95
+"""Stricter than ``NOW``, because a healthy gateway keeps reporting a past backend outage for minutes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Failing:
-    """``share`` of the records of its logs, 0 to 1, ``hourly`` how many in the worst of them, and what is said most."""
+    """Failures in a workload's logs.
+
+    ``share`` is the ratio of failed records, ``hourly`` the rate in the worst log, and ``said`` cites the most frequent
+    errors.
+    """
 
     share: float
     hourly: float
     said: tuple[Citation, ...]
     began: datetime | None
-    """Since when that is said without a long pause: a few failures at the start, or last week, are another matter."""
+    """The start of the current run of errors. Errors before a long pause are excluded."""
     heard: datetime | None
-    """When the log that says it begins."""
+    """The start of the log that contains the errors."""
 
     def began_after(self, at: datetime, within: timedelta) -> bool:
-        """Whether its log was free of that before, and has it since soon after."""
+        """Return True if the log starts before ``at`` and the errors began no more than ``within`` after it."""
         return self.heard is not None and self.began is not None and self.heard < at <= self.began <= at + within
 
 
 @once
 def failing(case: Case, workload: Workload) -> Failing | None:
-    """None when little fails, or nothing any more."""
+    """Return the workload's failure statistics, or None if failures are rare or have stopped."""
     total = failed = 0
-    turned = False
-    latest, hourly, said = 0.0, 0.0, list[tuple[Remark, Listened]]()
-    for listened in case.listen_to(workload):
-        if listened.log.previous or listened.log.sampled:
+    ends_in_failures = False
+    latest, hourly, errors = 0.0, 0.0, list[tuple[Remark, Listened]]()
+    for parsed in case.listen_to(workload):
+        if parsed.log.previous or parsed.log.sampled:
             continue
-        own, probed = 0.0, echo(case, listened)
-        well, failures = 0, set[int]()
-        for remark in listened.remarks:
-            if probed is not None and probed.times.issuperset(map(listened.told_at, remark.places)):
+        log_rate, probe_noise = 0.0, echo(case, parsed)
+        successes, failures = 0, set[int]()
+        for group in parsed.remarks:
+            if probe_noise is not None and probe_noise.times.issuperset(map(parsed.told_at, group.places)):
                 continue
-            level = level_in(remark.line)
-            request = _REQUEST.search(remark.line) if any(verb in remark.line for verb in _VERBS) else None
-            if level is Level.UNKNOWN and request is None and " LOG:  " not in remark.line:  # PostgreSQL's INFO
-                if _CLOCK.match(remark.line) is None:
-                    continue  # a frame of a stack, or prose
-                level = Level.ERROR if _FAILED.search(remark.line) else Level.INFO
-            total += remark.count
+            level = level_in(group.line)
+            request = _REQUEST.search(group.line) if any(verb in group.line for verb in _REQUEST_MARKERS) else None
+            if level is Level.UNKNOWN and request is None and " LOG:  " not in group.line:  # PostgreSQL's INFO
+                if _TIMESTAMP.match(group.line) is None:
+                    continue  # a stack frame or free text
+                level = Level.ERROR if _FAILED.search(group.line) else Level.INFO
+            total += group.count
             status = (request["after"] or request["alone"] or request["before"]) if request is not None else ""
             if status.startswith("5") or (level >= Level.ERROR and not status.startswith("4")):
-                failed += remark.count
-                latest = max(latest, listened.recency(remark.last))
-                own += max(listened.pace(remark.places))
-                said.append((remark, listened))
-                failures.update(remark.places)
+                failed += group.count
+                latest = max(latest, parsed.recency(group.last))
+                log_rate += max(parsed.pace(group.places))
+                errors.append((group, parsed))
+                failures.update(group.places)
             else:
-                well += remark.count
-        hourly = max(hourly, own)
-        turned = turned or _turned(listened, well, failures)
-    if (failed < _OFTEN and not turned) or failed < _MUCH * total:
+                successes += group.count
+        hourly = max(hourly, log_rate)
+        ends_in_failures = ends_in_failures or _ends_in_failures(parsed, successes, failures)
+    if (failed < _OFTEN and not ends_in_failures) or failed < _MIN_FAILURE_RATIO * total:
         return None
-    said.sort(key=lambda one: -one[0].count)
-    most, heard = said[0]
-    if latest < _UNTIL_NOW and not _just_now(most, heard):
+    errors.sort(key=lambda entry: -entry[0].count)
+    top_group, top_log = errors[0]
+    if latest < _MIN_RECENCY and not _is_at_log_end(top_group, top_log):
         return None
-    # The line about a request tells that it failed; an error beside it tells why.
-    told = [said[0], *sorted(said[1:], key=lambda one: level_in(one[0].line) < Level.ERROR)]
-    cited = tuple(citing.of_log(listened.log, remark.line) for remark, listened in told[:2])
-    return Failing(failed / total, hourly, cited, _onset(most, heard), heard.begins)
+    # An access log line shows that a request failed; an error line shows why.
+    ordered = [errors[0], *sorted(errors[1:], key=lambda entry: level_in(entry[0].line) < Level.ERROR)]
+    citations = tuple(citing.of_log(parsed.log, group.line) for group, parsed in ordered[:2])
+    return Failing(failed / total, hourly, citations, _find_onset(top_group, top_log), top_log.begins)
 
 
-def _turned(listened: Listened, well: int, failures: set[int]) -> bool:
-    """Whether a log of successes ends in nothing but failures: where few requests come, it takes long until they are
-    many. A log of nothing but errors ends in them however well the program is.
+def _ends_in_failures(parsed: Listened, successes: int, failures: set[int]) -> bool:
+    """Return True if a log with earlier successes ends in consecutive failures.
+
+    This detects outages under low traffic. Successes are required because some healthy applications log only errors.
     """
-    end = len(listened.log.lines)
-    return well >= _IN_A_ROW and failures.issuperset(range(end - _IN_A_ROW, end))
+    end = len(parsed.log.lines)
+    return successes >= _MIN_CONSECUTIVE and failures.issuperset(range(end - _MIN_CONSECUTIVE, end))
 
 
 def fails_since(case: Case, workload: Workload, at: datetime, within: timedelta) -> bool:
-    """Whether it fails now, and began to soon after that time."""
+    """Return True if the workload is failing and began to no more than ``within`` after ``at``."""
     return (fails := failing(case, workload)) is not None and fails.began_after(at, within)
 
 
-def _onset(remark: Remark, listened: Listened) -> datetime | None:
-    times = [at for place in remark.places if (at := listened.told_at(place)) is not None]
+def _find_onset(group: Remark, parsed: Listened) -> datetime | None:
+    times = [at for index in group.places if (at := parsed.told_at(index)) is not None]
     pauses = [later - earlier for earlier, later in pairwise(times)]
     if not pauses:
         return next(iter(times), None)
-    long = max(2 * _PAUSE, _OFTEN * sorted(pauses)[len(pauses) // 2])
-    return next((at for at, pause in zip(times[:0:-1], reversed(pauses), strict=True) if pause > long), times[0])
+    max_pause = max(2 * _PAUSE, _MAX_PAUSE_FACTOR * sorted(pauses)[len(pauses) // 2])
+    return next((at for at, pause in zip(times[:0:-1], reversed(pauses), strict=True) if pause > max_pause), times[0])
 
 
-def _just_now(remark: Remark, listened: Listened) -> bool:
-    """In the log of a young pod a pause between two requests is a large share of the whole."""
-    last, ends = listened.told_at(remark.last), listened.told_at(len(listened.log.lines) - 1)
-    return last is not None and ends is not None and ends - last <= _PAUSE and listened.recency(remark.last) > 0
+def _is_at_log_end(group: Remark, parsed: Listened) -> bool:
+    """Return True if the error occurred in the log's last seconds. Relative recency is too strict for short logs."""
+    last, log_end = parsed.told_at(group.last), parsed.told_at(len(parsed.log.lines) - 1)
+    return last is not None and log_end is not None and log_end - last <= _PAUSE and parsed.recency(group.last) > 0
 
 
 @once
 def called_in_vain(case: Case) -> frozenset[str]:
-    """What the target calls while it fails, and what those call in turn that fail as well: there the cause may be.
+    """Return the failing target's dependencies, followed transitively through those that also fail.
 
-    Where its pods are well and an alert measures that it suffers, all below it.
+    If the target's pods are healthy but an alert shows an impact, return all of its transitive dependencies.
     """
-    known = calls(case)
-    waiting = [w for w in case.workloads if w.ref in case.target_refs]
-    suffers = case.called and any(fires(case, alert) and not unfounded(alert) for alert in case.alerts)
-    found = {ref for w in waiting if suffers and w.living and not case.sick_of(w) for ref in below(known, w.ref)}
-    while waiting:
-        if failing(case, caller := waiting.pop()) is not None:
-            new = known.get(caller.ref, frozenset()) - found
-            found |= new
-            waiting += [w for w in case.workloads if w.ref in new]
-    return frozenset(found)
+    call_graph = calls(case)
+    pending = [w for w in case.workloads if w.ref in case.target_refs]
+    is_alerting = case.called and any(fires(case, alert) and not unfounded(alert) for alert in case.alerts)
+    suspects = {
+        ref for w in pending if is_alerting and w.living and not case.sick_of(w) for ref in below(call_graph, w.ref)
+    }
+    while pending:
+        if failing(case, caller := pending.pop()) is not None:
+            new = call_graph.get(caller.ref, frozenset()) - suspects
+            suspects |= new
+            pending += [w for w in case.workloads if w.ref in new]
+    return frozenset(suspects)
 
 
 def first_failing(case: Case) -> tuple[Workload, Failing] | None:
-    """Where failures begin: callers fail with it, and nobody whom it calls fails; of several who fails most."""
-    found = {w.ref: (w, own) for w in case.workloads if (own := failing(case, w)) is not None}
-    called = {ref: whom & found.keys() for ref, whom in calls(case).items()} if found else {}
-    passed_on = frozenset[str]().union(*(called.get(ref, frozenset()) for ref in found))
-    begin = [one for ref, one in found.items() if ref in passed_on and not called.get(ref)]
-    return max(begin, key=lambda one: one[1].share, default=None)
+    """Return the workload where failures originate: its callers fail, but its dependencies do not.
+
+    If several qualify, return the one with the highest failure ratio.
+    """
+    by_ref = {w.ref: (w, failures) for w in case.workloads if (failures := failing(case, w)) is not None}
+    failing_callees = {ref: callees & by_ref.keys() for ref, callees in calls(case).items()} if by_ref else {}
+    propagating = frozenset[str]().union(*(failing_callees.get(ref, frozenset()) for ref in by_ref))
+    origins = [entry for ref, entry in by_ref.items() if ref in propagating and not failing_callees.get(ref)]
+    return max(origins, key=lambda entry: entry[1].share, default=None)
 
 
 class Failure(NamedTuple):
-    """What a workload says of its failing."""
+    """An error that a workload logged."""
 
     workload: Workload
     cited: Citation
 
     def after(self, subject: Workload, length: int) -> str:
-        """How a sentence about ``subject`` goes on with it; the words of another one come with its name."""
-        whose = "" if subject.ref == self.workload.ref else f", and {self.workload.short} says"
-        return f"{whose}: {gist(self.cited.value, length)}"
+        """Format the error as a suffix for a sentence about ``subject``, naming the workload if it is another."""
+        source = "" if subject.ref == self.workload.ref else f", and {self.workload.short} reports"
+        return f"{source}: {gist(self.cited.value, length)}"
 
 
 def deepest_failure(case: Case, workloads: Iterable[Workload]) -> Failure | None:
-    """Of who among them fails furthest down: those above only pass that on."""
-    known = calls(case)
-    for one in sorted(workloads, key=lambda one: (len(below(known, one.ref)), one.ref)):
-        if (own := failing(case, one)) is not None:
-            return Failure(one, max(own.said, key=lambda cited: level_in(cited.value)))
+    """Return the error of the failing workload that is deepest in the call graph. Its callers only propagate it."""
+    call_graph = calls(case)
+    for workload in sorted(workloads, key=lambda workload: (len(below(call_graph, workload.ref)), workload.ref)):
+        if (failures := failing(case, workload)) is not None:
+            return Failure(workload, max(failures.said, key=lambda citation: level_in(citation.value)))
     return None
 
 
 def failure_behind(case: Case, caller: Workload) -> Failure | None:
-    """The deepest of its own and of all whom it calls."""
+    """Return the deepest failure among the caller and its transitive dependencies."""
     return deepest_failure(case, [caller, *(case.by_ref[ref] for ref in below(calls(case), caller.ref))])

@@ -1,4 +1,4 @@
-"""Whether what was asked about is well, as far as can be seen: the other answer besides a cause."""
+"""Assess the health of the diagnosed target or namespace."""
 
 from __future__ import annotations
 
@@ -17,132 +17,144 @@ from incident_commander.evidence.health import WorkloadHealth, workload_health
 from incident_commander.evidence.owners import controller
 from incident_commander.ports import Object
 
-_SETTLED = timedelta(minutes=10)
-"""A container that ended within this time makes its workload not healthy."""
-_STARTS, _STARTS_AT_MOST = timedelta(minutes=1), timedelta(minutes=5)
-"""How long a pod may take to become ready after the delay that its probes have; and with any delay."""
-_OF_PODS = frozenset({"Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"})
-"""Whose health is that of their pods."""
+_STABLE_PERIOD = timedelta(minutes=10)
+"""A container exit within this period makes its workload unhealthy."""
+_STARTUP_GRACE, _MAX_STARTUP_GRACE = timedelta(minutes=1), timedelta(minutes=5)
+"""The time a pod may take to become ready after its probes' initial delay, and the limit including that delay."""
+_POD_CONTROLLERS = frozenset({"Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"})
+"""Kinds whose health is determined by their pods."""
 _PARTIAL = "ReadInPart"
 
 
 def health(case: Case) -> WorkloadHealth | None:
-    """Of the target; without one, of everything that was asked about. None: there is nothing that could be judged."""
+    """Return the health of the target or, without one, of all workloads in scope. None if none can be assessed."""
     target = case.evidence.target
     if target is None:
-        return _of_all(case)
-    if case.target is not None and (top := _replaced_by(case, case.target)) is not None:
-        found = _judged(case, target_of(top), case.workload_of(top))
-        words = f"it has ended, and {reference(top)} has its work done by others: {found.message}"
-        return replace(found, message=words)
-    found = _judged(case, target, case.workload_of(case.target) if case.target is not None else None)
-    if not found.healthy or target.kind not in _OF_PODS:
-        return found
+        return _assess_all(case)
+    if case.target is not None and (top := _find_replacing_controller(case, case.target)) is not None:
+        state = _assess(case, target_of(top), case.workload_of(top))
+        message = f"the pod terminated and {reference(top)} replaced it: {state.message}"
+        return replace(state, message=message)
+    state = _assess(case, target, case.workload_of(case.target) if case.target is not None else None)
+    if not state.healthy or target.kind not in _POD_CONTROLLERS:
+        return state
     missing = unseen_of_target(case)
-    return replace(found, healthy=None, reason=_PARTIAL, message=missing) if missing else found
+    return replace(state, healthy=None, reason=_PARTIAL, message=missing) if missing else state
 
 
-def _of_all(case: Case) -> WorkloadHealth | None:
-    """Healthy when each workload is; None when nothing could be judged."""
+def _assess_all(case: Case) -> WorkloadHealth | None:
+    """Return the combined health of the workloads in scope, or None if none can be assessed."""
     if not case.evidence.asked(kinds.POD):
         return None
-    place = case.evidence.namespace
-    asked = [w for w in case.workloads if place is None or w.namespace == place]
-    asked = [w for w in asked if not any(map(pods.keeps_room, w.living))]
-    found = [_judged(case, w.target, w) for w in asked if not _left_over(case, w.object)]
-    judged = [one for one in found if one.healthy is not None]
-    unsure = [one for one in found if one.reason == _STARTING and one.healthy is None]
-    if not judged and not unsure:
+    namespace = case.evidence.namespace
+    workloads = [w for w in case.workloads if namespace is None or w.namespace == namespace]
+    workloads = [w for w in workloads if not any(map(pods.keeps_room, w.living))]
+    states = [_assess(case, w.target, w) for w in workloads if not _is_leftover(case, w.object)]
+    assessed = [state for state in states if state.healthy is not None]
+    starting = [state for state in states if state.reason == _STARTING and state.healthy is None]
+    if not assessed and not starting:
         return None
-    sick = [one for one in judged if not one.healthy]
+    unhealthy = [state for state in assessed if not state.healthy]
     everything = TargetRef(api_version="v1", kind="Namespace", name="all")
-    if sick:
-        message = f"{len(sick)} of {len(judged)} workloads are not: {sick[0].target}: {sick[0].message}"
+    if unhealthy:
+        message = (
+            f"{len(unhealthy)} of {len(assessed)} workloads are unhealthy: {unhealthy[0].target}: "
+            f"{unhealthy[0].message}"
+        )
         return WorkloadHealth(everything, True, False, "Unhealthy", message)
-    well = f"the {len(judged)} workloads that could be judged are as they should be"
-    if len(judged) == 1:
-        well = "the only workload that could be judged is as it should be"
-    if unsure:
-        return WorkloadHealth(everything, True, None, _STARTING, f"{unsure[0].target}: {unsure[0].message}; {well}")
-    if missing := unseen_of_all(case, asked):
-        return WorkloadHealth(everything, True, None, _PARTIAL, f"{missing}; {well}")
-    one = "the only workload is as it should be"
-    said = f"all {len(judged)} workloads are as they should be" if len(judged) > 1 else one
-    return WorkloadHealth(everything, True, True, "Healthy", said)
+    healthy_note = f"the {len(assessed)} workloads that could be assessed are healthy"
+    if len(assessed) == 1:
+        healthy_note = "the only workload that could be assessed is healthy"
+    if starting:
+        return WorkloadHealth(
+            everything, True, None, _STARTING, f"{starting[0].target}: {starting[0].message}; {healthy_note}"
+        )
+    if missing := unseen_of_all(case, workloads):
+        return WorkloadHealth(everything, True, None, _PARTIAL, f"{missing}; {healthy_note}")
+    singular = "the only workload is healthy"
+    summary = f"all {len(assessed)} workloads are healthy" if len(assessed) > 1 else singular
+    return WorkloadHealth(everything, True, True, "Healthy", summary)
 
 
 _STARTING = "Starting"
 
 
 def is_starting(case: Case) -> bool:
-    """Whether the target's pods are too young to tell."""
+    """Return True if the target has pods that are still within their startup grace period."""
     return (state := health(case)) is not None and state.reason == _STARTING
 
 
-def _judged(case: Case, target: TargetRef, workload: Workload | None) -> WorkloadHealth:
-    since = case.now - _SETTLED
+def _assess(case: Case, target: TargetRef, workload: Workload | None) -> WorkloadHealth:
+    since = case.now - _STABLE_PERIOD
     objects = workload.own if workload is not None and workload.ref == str(target) else case.evidence.objects
-    found = workload_health(target, objects, since=since)
-    if found.healthy and workload is not None and target.kind in _OF_PODS and (lost := _lost_lately(case, workload)):
-        return replace(found, healthy=False, reason="PodEnded", message=lost)
-    if found.healthy is not False or found.failed or workload is None or target.kind not in _OF_PODS:
-        return found
-    late = [p for p in workload.living if not pods.ready(p)]
-    complete = len(workload.living) >= (found.desired or 0)
-    if not late or not complete or not all(_starts(case, p) for p in late):
-        return found
+    state = workload_health(target, objects, since=since)
+    if (
+        state.healthy
+        and workload is not None
+        and target.kind in _POD_CONTROLLERS
+        and (lost := _describe_recent_pod_failure(case, workload))
+    ):
+        return replace(state, healthy=False, reason="PodEnded", message=lost)
+    if state.healthy is not False or state.failed or workload is None or target.kind not in _POD_CONTROLLERS:
+        return state
+    unready = [p for p in workload.living if not pods.ready(p)]
+    complete = len(workload.living) >= (state.desired or 0)
+    if not unready or not complete or not all(_is_pod_starting(case, p) for p in unready):
+        return state
     if any(pods.restarted_since(p, since) for p in workload.living):
-        return found
-    # More of what works already is no news; of what nobody has seen work it is too early to tell.
-    proven = {_made_by(p) for p in workload.ready}
-    healthy = True if all(_made_by(p) in proven for p in late) else None
-    message = f"{len(workload.ready)} pods are ready, {len(late)} have just been started"
-    return replace(found, healthy=healthy, reason=_STARTING, message=message)
+        return state
+    # New replicas of a revision with ready pods are assumed healthy. For a new revision it is too early to know.
+    ready_owners = {_get_owner_name(p) for p in workload.ready}
+    healthy = True if all(_get_owner_name(p) in ready_owners for p in unready) else None
+    message = f"{len(workload.ready)} pods are ready, {len(unready)} are starting"
+    return replace(state, healthy=healthy, reason=_STARTING, message=message)
 
 
-def _lost_lately(case: Case, workload: Workload) -> str:
-    """Of a pod that a table says no more of than that it was ended: it is young, or one that may replace it is."""
-    young = {_made_by(p) for p in workload.pods if (at := fields.created(p)) is not None and case.fresh(at)}
+def _describe_recent_pod_failure(case: Case, workload: Workload) -> str:
+    """Describe a Failed pod known only from a ``kubectl get`` table, if it or a possible replacement is recent."""
+    recent_owners = {
+        _get_owner_name(p) for p in workload.pods if (at := fields.created(p)) is not None and case.fresh(at)
+    }
     for pod in workload.pods:
-        bare = fields.mapping(pod, "status").keys() == {"phase", "reason"}
-        if bare and pods.phase(pod) == "Failed" and _made_by(pod) in young:
+        is_table_row = fields.mapping(pod, "status").keys() == {"phase", "reason"}
+        if is_table_row and pods.phase(pod) == "Failed" and _get_owner_name(pod) in recent_owners:
             return f"{fields.name(pod)}: {fields.text(pod, 'status', 'reason')}, perhaps within the last hour"
     return ""
 
 
-def _starts(case: Case, pod: Object) -> bool:
-    """Whether it is so young that it need not be ready yet, and nothing has failed in it."""
-    if any(trouble.reason != "NotReady" or trouble.restarts for trouble in pods.troubles(pod)):
+def _is_pod_starting(case: Case, pod: Object) -> bool:
+    """Return True if the pod is within its startup grace period and has had no failure."""
+    if any(problem.reason != "NotReady" or problem.restarts for problem in pods.troubles(pod)):
         return False
     if pods.finished(pod) or fields.condition(pod, "PodScheduled").get("status") == "False":
         return False
-    made = fields.created(pod)
+    created_at = fields.created(pod)
     delays = [
         fields.integer(container.spec, probe, "initialDelaySeconds") or 0
         for container in pods.containers(pod)
         for probe in ("startupProbe", "readinessProbe")
     ]
-    longest = min(_STARTS_AT_MOST, _STARTS + timedelta(seconds=max(delays, default=0)))
-    return made is not None and case.now - made <= longest
+    grace_period = min(_MAX_STARTUP_GRACE, _STARTUP_GRACE + timedelta(seconds=max(delays, default=0)))
+    return created_at is not None and case.now - created_at <= grace_period
 
 
-def _made_by(pod: Object) -> str:
-    above = controller(pod)
-    return above.name if above is not None else ""
+def _get_owner_name(pod: Object) -> str:
+    owner = controller(pod)
+    return owner.name if owner is not None else ""
 
 
-def _replaced_by(case: Case, pod: Object) -> Object | None:
-    """Who has made another pod in the place of one that has failed; None of one that still counts."""
+def _find_replacing_controller(case: Case, pod: Object) -> Object | None:
+    """Return the controller that replaces a Failed pod, or None for any other object."""
     top = case.topology.top(pod)
     failed = fields.text(pod, "kind") == "Pod" and pods.phase(pod) == "Failed"
-    return top if failed and fields.text(top, "kind") in _OF_PODS else None
+    return top if failed and fields.text(top, "kind") in _POD_CONTROLLERS else None
 
 
-def _left_over(case: Case, obj: Object) -> bool:
-    """Whether it is a failed Job that is history, or a failed pod whose controller has another one that is ready."""
+def _is_leftover(case: Case, obj: Object) -> bool:
+    """Return True for an obsolete failed Job, or a Failed pod whose controller has a ready pod."""
     if fields.text(obj, "kind") == "Job":
         return failed(obj) and (followed(case, obj) or is_over(case, obj))
-    if fields.text(obj, "kind") != "Pod" or pods.phase(obj) != "Failed" or not (by := _made_by(obj)):
+    if fields.text(obj, "kind") != "Pod" or pods.phase(obj) != "Failed" or not (owner := _get_owner_name(obj)):
         return False
     others = (p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == fields.namespace(obj))
-    return any(_made_by(p) == by and pods.ready(p) for p in others)
+    return any(_get_owner_name(p) == owner and pods.ready(p) for p in others)

@@ -1,4 +1,4 @@
-"""Whether a change is the last thing that anybody did before the alerts began."""
+"""Check whether a change was the last one before the alerts began."""
 
 from __future__ import annotations
 
@@ -14,29 +14,33 @@ from incident_commander.api.incident import Alert
 from incident_commander.evidence import fields
 
 SOON = timedelta(minutes=10)
-"""Rules wait for some minutes before they fire."""
+"""Allows for the ``for`` duration of alerting rules."""
 TOGETHER = timedelta(seconds=30)
-"""What is applied in one go."""
+"""Changes this close together are treated as one deployment."""
 
 
 def followed_by_alert(case: Case, workload: Workload, at: datetime) -> Alert | None:
-    """The first alert, if it began soon after a change of the workload, can be about it, and nothing came between."""
+    """Return the first alert if it began soon after the change, may concern the workload, and no change intervened."""
     first = min(unexplained(case), key=lambda alert: alert.starts_at, default=None)
     if first is None or not timedelta(0) <= first.starts_at - at <= SOON:
         return None
-    about = [one for alert, one in alerted(case) if alert is first]
-    if not any(one in felt(case, workload) for one in about) and (about or _place(first) != workload.namespace):
+    subjects = [other for alert, other in alerted(case) if alert is first]
+    if not any(other in felt(case, workload) for other in subjects) and (
+        subjects or _get_namespace(first) != workload.namespace
+    ):
         return None
-    others = (one for one in case.workloads if one is not workload and one.namespace == workload.namespace)
-    between = any(at + TOGETHER < when <= first.starts_at for one in others for when in _changes(one))
-    return None if between else first
+    others = (other for other in case.workloads if other is not workload and other.namespace == workload.namespace)
+    has_later_change = any(
+        at + TOGETHER < when <= first.starts_at for other in others for when in _list_change_times(other)
+    )
+    return None if has_later_change else first
 
 
-def _place(alert: Alert) -> str:
+def _get_namespace(alert: Alert) -> str:
     return alert.labels.get("namespace", "")
 
 
-def _changes(workload: Workload) -> list[datetime]:
+def _list_change_times(workload: Workload) -> list[datetime]:
     edit = edited(workload)
-    rolled = workload.revisions[0].since if workload.revisions else fields.created(workload.object)
-    return [at for at in (rolled, edit.at if edit is not None else None) if at is not None]
+    rolled_out_at = workload.revisions[0].since if workload.revisions else fields.created(workload.object)
+    return [at for at in (rolled_out_at, edit.at if edit is not None else None) if at is not None]

@@ -1,4 +1,4 @@
-"""What an earlier container or pod left behind, and its successor stumbles over: damaged files, a lock, or no room."""
+"""Detect state from an earlier container or pod that blocks startup: corrupt files, a stale lock or a full volume."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from incident_commander.evidence.storage import is_scratch
 from incident_commander.intake.target import suggested_owners
 from incident_commander.ports import Object
 
-_TAKEN = re.compile(
+_LOCK_ERROR = re.compile(
     r"\block(?:ed)?\b|already (?:running|in use|started|exists)|\bpid ?file\b|\.(?:pid|lock)\b|: file exists\b",
     re.IGNORECASE,
 )
@@ -24,81 +24,89 @@ _DAMAGED = re.compile(
 )
 _FULL = re.compile(r"no space left on device|\bENOSPC\b", re.IGNORECASE)
 _PATH = re.compile(r"/[\w.@-]+(?:/[\w.@-]+)+")
-_MARK = re.compile(r"(?:lock|pid)\.?$", re.IGNORECASE)
-_STAYS = re.compile(r"\bexists?\b|already running|\bpid\b", re.IGNORECASE)
-"""Of a file whose presence is the lock. One that the kernel holds (flock) ends with its process: "unavailable"."""
+_LOCK_FILE_SUFFIX = re.compile(r"(?:lock|pid)\.?$", re.IGNORECASE)
+_PERSISTENT_LOCK = re.compile(r"\bexists?\b|already running|\bpid\b", re.IGNORECASE)
+"""Errors about a lock file that outlives its process. A kernel lock (flock) does not, and reports "unavailable"."""
 _POD = re.compile(r"(?<![\w.-])[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?(?![\w-])")
 
 
 def emptied(workload: Workload, pod: Object, container: pods.Container, line: str) -> str:
-    """The folder that a new pod has empty: with a lock, without room, or with damaged files that can be made anew.
+    """Return the emptyDir mount path that recreating the pod would clear of the fault, or an empty string.
 
-    They can in a scratch folder, and where other pods have done so.
+    The fault is a lock, a full volume, or corrupt files that can be rebuilt. Files can be rebuilt if they are in a
+    scratch directory or if other replicas are ready.
     """
-    damaged, stumbles = _DAMAGED.search(line), _TAKEN.search(line) or _FULL.search(line)
-    if workload.kind == "Pod" or not (damaged or stumbles):
+    damaged, blocked = _DAMAGED.search(line), _LOCK_ERROR.search(line) or _FULL.search(line)
+    if workload.kind == "Pod" or not (damaged or blocked):
         return ""
-    anyhow = stumbles or (workload.kind == "Deployment" and workload.ready)
-    places = (_volume(pod, container, path) for path in _PATH.findall(line))
-    # An emptyDir without a limit of its own is full when its node is.
-    own = (pair for pair in places if not _FULL.search(line) or fields.text(pair[1], "emptyDir", "sizeLimit"))
-    return next((folder for folder, volume in own if "emptyDir" in volume and (anyhow or is_scratch(folder))), "")
+    is_disposable = blocked or (workload.kind == "Deployment" and workload.ready)
+    mounts = (_find_mount(pod, container, path) for path in _PATH.findall(line))
+    # An emptyDir without a sizeLimit is full only when the node's disk is.
+    candidates = (pair for pair in mounts if not _FULL.search(line) or fields.text(pair[1], "emptyDir", "sizeLimit"))
+    return next(
+        (folder for folder, volume in candidates if "emptyDir" in volume and (is_disposable or is_scratch(folder))), ""
+    )
 
 
 def left_behind(case: Case, workload: Workload, pod: Object, container: pods.Container, line: str) -> str:
-    """What to do where something is "taken", and nobody can have it any more; or the empty string."""
+    """Return advice for a stale lock or leftover files, or an empty string."""
     if folder := emptied(workload, pod, container, line):
-        others = ", as the others had that are well" if workload.ready and _DAMAGED.search(line) else ""
-        return f"Delete pod {fields.name(pod)}: a new one has an empty {folder}{others}"
-    if _TAKEN.search(line) is None:
+        others = ", as the healthy replicas did" if workload.ready and _DAMAGED.search(line) else ""
+        return f"Delete pod {fields.name(pod)}: its replacement starts with an empty {folder}{others}"
+    if _LOCK_ERROR.search(line) is None:
         return ""
     for path in _PATH.findall(line):
-        claim = fields.text(_volume(pod, container, path)[1], "persistentVolumeClaim", "claimName")
-        if claim and _STAYS.search(line) and _MARK.search(path) and not _shared(case, pod, claim):
-            return (
-                f"Delete the lock file {path[:80]} from claim {claim}: no other pod uses it, so an earlier run left it"
-            )
-    name, there = _holder(workload, pod, line)
-    if name and there is None and _all_pods(case, workload.namespace):
-        return f"Pod {name} no longer exists: release what it held, after a look at how far it came"
+        claim = fields.text(_find_mount(pod, container, path)[1], "persistentVolumeClaim", "claimName")
+        if (
+            claim
+            and _PERSISTENT_LOCK.search(line)
+            and _LOCK_FILE_SUFFIX.search(path)
+            and not _may_be_shared(case, pod, claim)
+        ):
+            return f"Delete the stale lock file {path[:80]} from PVC {claim}: no other pod uses this PVC"
+    name, holder = _find_lock_holder(workload, pod, line)
+    if name and holder is None and _has_all_pods(case, workload.namespace):
+        return f"Pod {name} no longer exists: check how far its work got, then release its lock"
     return ""
 
 
 def still_held(case: Case, workload: Workload, pod: Object, line: str) -> str:
-    """What to do where the pod that has "taken" something is at work, or may be; or the empty string."""
-    name, there = _holder(workload, pod, line) if _TAKEN.search(line) else ("", None)
-    if there is not None and any(one.running for one in pods.containers(there)):
-        return f"Pod {name} holds it and still runs: let it finish, and watch its log"
-    if name and there is None and not _all_pods(case, workload.namespace):
-        return f"Pod {name} holds it and is not shown: release nothing while kubectl get pod finds it"
+    """Return advice if the pod that holds the lock is, or may be, still running. Otherwise return an empty string."""
+    name, holder = _find_lock_holder(workload, pod, line) if _LOCK_ERROR.search(line) else ("", None)
+    if holder is not None and any(container.running for container in pods.containers(holder)):
+        return f"Pod {name} holds the lock and is still running: let it finish, and watch its log"
+    if name and holder is None and not _has_all_pods(case, workload.namespace):
+        return (
+            f"Pod {name} holds the lock but is not in the input: do not release it while kubectl get pod finds that pod"
+        )
     return ""
 
 
-def _holder(workload: Workload, pod: Object, line: str) -> tuple[str, Object | None]:
-    """The name of another pod of the workload that stands in the line, and that pod if it is there."""
-    own, there = (workload.kind, workload.name), {fields.name(one): one for one in workload.pods}
+def _find_lock_holder(workload: Workload, pod: Object, line: str) -> tuple[str, Object | None]:
+    """Return the name of a sibling pod that the line mentions, and that pod if it exists."""
+    identity, by_name = (workload.kind, workload.name), {fields.name(sibling): sibling for sibling in workload.pods}
     for name in _POD.findall(line):
-        if name != fields.name(pod) and own in ((kind.kind, above) for kind, above in suggested_owners(name)):
-            return name, there.get(name)
+        if name != fields.name(pod) and identity in ((kind.kind, owner) for kind, owner in suggested_owners(name)):
+            return name, by_name.get(name)
     return "", None
 
 
-def _all_pods(case: Case, namespace: str) -> bool:
+def _has_all_pods(case: Case, namespace: str) -> bool:
     return not case.evidence.pasted or all_read(case.evidence, kinds.POD, namespace)
 
 
-def _volume(pod: Object, container: pods.Container, path: str) -> tuple[str, Object]:
-    """Where a file is: the folder that is mounted, and its volume; both are empty for one of the image."""
+def _find_mount(pod: Object, container: pods.Container, path: str) -> tuple[str, Object]:
+    """Return the mount path and volume that contain a file. Both are empty for a file in the image."""
     volumes = {fields.text(volume, "name"): volume for volume in fields.items(pod, "spec", "volumes")}
     mounts = {fields.text(m, "mountPath"): fields.text(m, "name") for m in fields.items(container.spec, "volumeMounts")}
-    holding = (folder for folder in mounts if folder and f"{path}/".startswith(f"{folder.rstrip('/')}/"))
-    nearest = max(holding, key=len, default="")
+    parents = (folder for folder in mounts if folder and f"{path}/".startswith(f"{folder.rstrip('/')}/"))
+    nearest = max(parents, key=len, default="")
     return nearest, volumes.get(mounts.get(nearest, ""), {})
 
 
-def _shared(case: Case, pod: Object, claim: str) -> bool:
-    """Whether another pod that has not ended mounts the claim, or may."""
-    return not _all_pods(case, fields.namespace(pod)) or any(
+def _may_be_shared(case: Case, pod: Object, claim: str) -> bool:
+    """Return True if another active pod mounts the PVC, or if the pod list is incomplete."""
+    return not _has_all_pods(case, fields.namespace(pod)) or any(
         claim in claims_of(other)
         for other in case.evidence.objects.get(kinds.POD.resource, ())
         if fields.namespace(other) == fields.namespace(pod)

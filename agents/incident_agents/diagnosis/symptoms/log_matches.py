@@ -1,4 +1,4 @@
-"""Lines in the logs of a workload that match, as long as they are said often and until now."""
+"""Search a workload's logs for repeated, recent matches."""
 
 from __future__ import annotations
 
@@ -13,26 +13,28 @@ from incident_commander.evidence.logs.transcript import LATELY
 from incident_commander.ports import Object
 
 OFTEN = 2
-"""Fewer lines than that are an accident."""
+"""Fewer matching lines are treated as noise."""
 
 
 def said(case: Case, workload: Workload, words: Phrases, *, often: int = OFTEN) -> list[tuple[Log, str]]:
-    """The last two lines of each log that has at least ``often``, one of them in its later half."""
-    found = []
-    for listened in case.listen_to(workload):
-        hits = sorted(place for remark in listened.heard(words) for place in remark.places)
-        if len(hits) >= often and listened.recency(hits[-1]) >= LATELY:
-            found += [(listened.log, listened.log.lines[place]) for place in hits[-2:]]
-    return found
+    """Return the last two matches of each log that has at least ``often`` matches, including one in its second
+    half.
+    """
+    matches = []
+    for parsed in case.listen_to(workload):
+        hits = sorted(index for group in parsed.heard(words) for index in group.places)
+        if len(hits) >= often and parsed.recency(hits[-1]) >= LATELY:
+            matches += [(parsed.log, parsed.log.lines[index]) for index in hits[-2:]]
+    return matches
 
 
 _MORE = 2.0
 
 
 def is_everyday(case: Case, workload: Workload, before: float, lately: float) -> bool:
-    """Whether it has always gone on like that, and no alert fires about who says it.
+    """Return True if the error rate has not doubled and no alert is firing for the workload.
 
-    ``before`` and ``lately``: times an hour (``Listened.pace``).
+    ``before`` and ``lately`` are occurrences per hour.
     """
     return lately < _MORE * before and all(w is not workload for _, w in alerted(case))
 
@@ -40,20 +42,20 @@ def is_everyday(case: Case, workload: Workload, before: float, lately: float) ->
 def last_said(
     case: Case, pod: Object, container: str | None, words: Phrases, *, unless: re.Pattern[str] | None = None
 ) -> tuple[Log, str] | None:
-    """The last line that matches in a pod's logs, the previous container's before the new one's, however old it is.
+    """Return the last matching line in a pod's logs, regardless of age. The previous container is searched first.
 
-    ``unless``: lines that match this as well speak of something else.
+    Lines that also match ``unless`` are ignored.
     """
     for log in case.logs(pod, container):
-        heard = [r for r in case.listen(log).heard(words) if unless is None or not unless.search(r.line)]
-        if heard:
-            return log, heard[-1].line
+        matches = [r for r in case.listen(log).heard(words) if unless is None or not unless.search(r.line)]
+        if matches:
+            return log, matches[-1].line
     return None
 
 
 def ends_late_workers(case: Case, workload: Workload) -> bool:
-    """Whether its server kills workers that take too long, amid what they do: no want of memory, and no idle time.
+    """Return True if the server kills workers that time out, which can look like an OOM kill or an idle timeout.
 
     https://docs.gunicorn.org/en/stable/settings.html#timeout
     """
-    return any(any(listened.holding(("worker timeout",))) for listened in case.listen_to(workload))
+    return any(any(parsed.holding(("worker timeout",))) for parsed in case.listen_to(workload))

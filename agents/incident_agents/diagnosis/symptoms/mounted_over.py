@@ -1,4 +1,4 @@
-"""A program misses files that are in its image: a volume is mounted over their folder, and hides them."""
+"""Detect a volume mount that hides files of the container image."""
 
 from __future__ import annotations
 
@@ -11,51 +11,60 @@ from incident_commander.api import kinds
 from incident_commander.evidence import fields, pods
 from incident_commander.ports import Object
 
-_PROGRAM = re.compile(r'exec: "(?P<path>/[^"\s]{1,200})": (?:stat [^:]{1,200}: )?no such file')
-_NONE = r"no such file|not found|cannot find|can't open|does not exist|missing"
-_MISSED = re.compile(rf"(?:{_NONE}).{{0,120}}?(?P<path>/[\w./-]{{2,200}})", re.IGNORECASE)
-_FILE_MISSED = re.compile(rf"(?P<path>/[\w./-]{{2,200}})[^/]{{0,20}}(?:{_NONE})", re.IGNORECASE)
-_YOUNG = timedelta(days=1)
-"""A claim that was made since may have nothing in it but what the program itself has written."""
+_MISSING_EXECUTABLE = re.compile(r'exec: "(?P<path>/[^"\s]{1,200})": (?:stat [^:]{1,200}: )?no such file')
+_NOT_FOUND = r"no such file|not found|cannot find|can't open|does not exist|missing"
+_ERROR_THEN_PATH = re.compile(rf"(?:{_NOT_FOUND}).{{0,120}}?(?P<path>/[\w./-]{{2,200}})", re.IGNORECASE)
+_PATH_THEN_ERROR = re.compile(rf"(?P<path>/[\w./-]{{2,200}})[^/]{{0,20}}(?:{_NOT_FOUND})", re.IGNORECASE)
+_MAX_EMPTY_CLAIM_AGE = timedelta(days=1)
+"""A PVC younger than this is assumed to have started empty."""
 
 
 class Over(NamedTuple):
-    """What is to be told of it; empty: nothing is hidden."""
+    """A summary suffix and a remedy for a mount that hides files. Both are empty if nothing is hidden."""
 
     words: str = ""
     remedy: str = ""
 
     def advice(self, *, now: bool) -> dict[str, str]:
-        """``now``: whether nothing else helps for the moment."""
+        """Return the advice as the ``remedy`` fact if ``now`` is set, otherwise as the permanent fix (``lasting``)."""
         return {"remedy" if now else "lasting": self.remedy} if self.remedy else {}
 
 
 def mounted_over(case: Case, pod: Object, container: pods.Container, told: str, said: str, *, new: bool) -> Over:
-    """``told``: by the kubelet; ``said``: its last words. ``new``: the volume is; else it has to be empty at first."""
-    program = _PROGRAM.search(told)
-    found = program or _MISSED.search(said) or (None if new else _FILE_MISSED.search(said))
-    for mount in fields.items(container.spec, "volumeMounts") if found is not None else ():
-        at, volume = fields.text(mount, "mountPath").rstrip("/"), fields.text(mount, "name")
-        if found is None or not at or not found["path"].startswith(f"{at}/") or fields.text(mount, "subPath"):
+    """Find the volume mount that hides a file reported as missing.
+
+    ``told`` is the kubelet's message and ``said`` the container's last log line. Unless the mount is ``new`` or hides
+    the executable, the volume must have started empty.
+    """
+    executable = _MISSING_EXECUTABLE.search(told)
+    match = executable or _ERROR_THEN_PATH.search(said) or (None if new else _PATH_THEN_ERROR.search(said))
+    for mount in fields.items(container.spec, "volumeMounts") if match is not None else ():
+        mount_path, volume = fields.text(mount, "mountPath").rstrip("/"), fields.text(mount, "name")
+        if (
+            match is None
+            or not mount_path
+            or not match["path"].startswith(f"{mount_path}/")
+            or fields.text(mount, "subPath")
+        ):
             continue
-        if program is not None or new:
+        if executable is not None or new:
             return Over(
-                f"; volume {volume} is mounted over {at}, and hides the program there",
-                f"Mount volume {volume} at another path, or its one file alone: subPath.",
+                f"; volume {volume} is mounted over {mount_path} and hides the application's files",
+                f"Mount volume {volume} at another path, or mount a single file with subPath.",
             )
-        if _empty(case, pod, volume):
+        if _is_initially_empty(case, pod, volume):
             return Over(
-                f"; volume {volume}, which was empty, is mounted over {at}, and hides what the image has there",
-                f"Have an initContainer of the same image copy {at} into volume {volume} first; or mount it at another "
-                "path.",
+                f"; the empty volume {volume} is mounted over {mount_path} and hides the image's files",
+                f"Copy {mount_path} into volume {volume} with an initContainer that uses the same image, or mount "
+                "the volume at another path.",
             )
     return Over()
 
 
-def _empty(case: Case, pod: Object, volume: str) -> bool:
-    """Whether it had nothing in it when the program began."""
-    if any(one.get("name") == volume and "emptyDir" in one for one in fields.items(pod, "spec", "volumes")):
+def _is_initially_empty(case: Case, pod: Object, volume: str) -> bool:
+    """Return True if the volume is an emptyDir or a recently created PVC."""
+    if any(entry.get("name") == volume and "emptyDir" in entry for entry in fields.items(pod, "spec", "volumes")):
         return True
     claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim_of(pod, volume))
-    made = fields.created(claim) if claim is not None else None
-    return made is not None and case.now - made < _YOUNG
+    created_at = fields.created(claim) if claim is not None else None
+    return created_at is not None and case.now - created_at < _MAX_EMPTY_CLAIM_AGE

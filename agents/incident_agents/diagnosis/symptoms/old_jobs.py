@@ -1,4 +1,4 @@
-"""Failed Jobs that are history: Kubernetes keeps them until somebody deletes them."""
+"""Recognise obsolete failed Jobs, which Kubernetes retains until they are deleted."""
 
 from __future__ import annotations
 
@@ -11,36 +11,37 @@ from incident_commander.evidence.health import finished_at
 from incident_commander.evidence.owners import controller
 from incident_commander.ports import Object
 
-_OVER = timedelta(days=1)
+_MAX_RELEVANT_AGE = timedelta(days=1)
 
 
 def failed(job: Object) -> bool:
-    """Whether it was given up."""
+    """Return True if the Job has the Failed condition."""
     return fields.condition(job, "Failed").get("status") == "True"
 
 
 def followed(case: Case, job: Object) -> bool:
-    """Whether a later Job of the same CronJob went well, though the CronJob itself was not read."""
+    """Return True if a later Job of the same CronJob succeeded. The CronJob need not be in the evidence."""
     return successor(case, job) is not None
 
 
 def successor(case: Case, job: Object) -> Object | None:
-    """The first Job of the same CronJob that went well after this one had failed."""
-    of, at = controller(job), finished_at(job) or fields.created(job)
+    """Return the first Job of the same CronJob that succeeded after this one failed."""
+    owner, failed_at = controller(job), finished_at(job) or fields.created(job)
     later = [
-        (ended, other)
-        for other in (case.evidence.of(kinds.JOB) if of is not None and at is not None else ())
-        if controller(other) == of and fields.namespace(other) == fields.namespace(job) and not failed(other)
-        if (ended := finished_at(other)) is not None and (at is None or ended > at)
+        (finished, other)
+        for other in (case.evidence.of(kinds.JOB) if owner is not None and failed_at is not None else ())
+        if controller(other) == owner and fields.namespace(other) == fields.namespace(job) and not failed(other)
+        if (finished := finished_at(other)) is not None and (failed_at is None or finished > failed_at)
     ]
     return min(later, key=lambda pair: pair[0])[1] if later else None
 
 
 def is_over(case: Case, job: Object) -> bool:
-    """Whether it failed before yesterday, and nobody was called for it since, or asks about it."""
-    ended = finished_at(job)
-    asked = case.is_target(job)
-    called = any(
-        fields.name(job) in alert.labels.values() and case.now - alert.starts_at <= _OVER for alert in case.alerts
+    """Return True if the Job finished over a day ago, is not the target, and has no alert from the last day."""
+    finished = finished_at(job)
+    is_target = case.is_target(job)
+    has_alert = any(
+        fields.name(job) in alert.labels.values() and case.now - alert.starts_at <= _MAX_RELEVANT_AGE
+        for alert in case.alerts
     )
-    return ended is not None and case.now - ended > _OVER and not asked and not called
+    return finished is not None and case.now - finished > _MAX_RELEVANT_AGE and not is_target and not has_alert

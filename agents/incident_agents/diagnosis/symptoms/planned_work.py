@@ -1,4 +1,4 @@
-"""Whether somebody seems to be at work, so that what was stopped or scaled may be meant to be."""
+"""Detect signs of maintenance, during which a scale-down may be intentional."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from incident_commander.evidence import fields
 
 
 def planned_work(case: Case, workload: Workload) -> str:
-    """What looks like maintenance in its namespace: another one was stopped, or a Job or a bare pod was started."""
+    """Describe a sign of maintenance in the namespace: another workload scaled to zero, or a new Job or bare pod."""
     for other in (w for w in case.workloads if w.namespace == workload.namespace and w is not workload):
         if fields.integer(other.object, "spec", "replicas") == 0 and case.events(other.object):
             return f"{other.ref} was scaled to zero as well"
         if other.kind in ("Job", "Pod") and case.fresh(fields.created(other.object)):
-            return f"{other.ref} was started lately"
+            return f"{other.ref} was started recently"
     return ""

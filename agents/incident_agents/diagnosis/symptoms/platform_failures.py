@@ -1,6 +1,6 @@
-"""Ways in which the platform fails to give a pod what it needs, each with its own words and its own advice.
+"""Failure modes in which the platform cannot provide what a pod needs.
 
-They are told by what the kubelet, runtimes, drivers and autoscalers say: a phrase of the lexicon.
+Each is recognised by lexicon patterns in messages from the kubelet, runtimes, drivers and autoscalers.
 """
 
 from __future__ import annotations
@@ -17,10 +17,10 @@ from incident_commander.evidence.logs.matcher import Phrases
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """One way. ``reason`` is the meaning of its phrases, and what the fact ``reason`` or ``problem`` says.
+    """A failure mode. ``reason`` is its lexicon key and the value of the ``reason`` or ``problem`` fact.
 
-    ``words`` go on after what fails. ``remedy`` is what a person does, and empty where the cause's own advice is as
-    good; both may refer to what the analyser knows, as in ``{node}``.
+    ``words`` follows the failing object's name in the summary. ``remedy`` is empty if the cause's default advice
+    applies. Both may have placeholders, such as ``{node}``.
     """
 
     reason: str
@@ -32,20 +32,22 @@ _F = TypeVar("_F", bound=Failure)
 
 
 def recognised(said: str, failures: Iterable[_F]) -> tuple[_F, dict[str, str]] | None:
-    """The first of them that the words tell of, with what its phrase names: a driver, a network."""
+    """Return the first failure mode that matches the message, with the captured values, such as a driver name."""
     for failure in failures:
-        if (match := _phrases(failure.reason).search(said)) is not None:
+        if (match := _get_patterns(failure.reason).search(said)) is not None:
             return failure, {name: value for name, value in match.groupdict().items() if value}
     return None
 
 
 @cache
-def _phrases(reason: str) -> Phrases:
+def _get_patterns(reason: str) -> Phrases:
     return phrases(reason)
 
 
 CONTAINER_ENDED = re.compile(
     r"container is in CONTAINER_\w+ state|container (?:is )?not running|stopped (?:state|container)|no running task"
 )
-"""What runtimes say of a probe's command where the container has ended: that says nothing of the probe.
-https://github.com/containerd/containerd/blob/main/internal/cri/server/container_execsync.go"""
+"""Runtime errors for an exec probe in an exited container. They do not indicate a faulty probe.
+
+https://github.com/containerd/containerd/blob/main/internal/cri/server/container_execsync.go
+"""

@@ -1,4 +1,4 @@
-"""Who misses somebody whom he is not known to call: the address may stand in a Secret or the program itself."""
+"""Infer callers that the call graph lacks because the address is in a Secret or in the application's code."""
 
 from __future__ import annotations
 
@@ -11,30 +11,36 @@ from incident_agents.diagnosis.symptoms.log_highlights import COMPLAINT, quote
 from incident_agents.diagnosis.symptoms.suffering import unready_since
 from incident_agents.diagnosis.workload import Workload
 
-_RIGHT_AFTER = timedelta(minutes=3)
-"""Probes fail some times in a row before a pod is no longer ready."""
+_MAX_UNREADY_DELAY = timedelta(minutes=3)
+"""Allows for the consecutive probe failures that it takes to mark a pod unready."""
 
 
 def presumed_callers(case: Case, place: str, cut_at: datetime | None) -> list[Workload]:
-    """The target, if nobody changed it, and it stopped being ready right after a Service beside it was cut off."""
-    return [] if case.evidence.logs else _unready_after(case, place, cut_at)
+    """Return the unchanged target if it became unready just after a Service outage. Applies only without logs."""
+    return [] if case.evidence.logs else _find_unready_targets(case, place, cut_at)
 
 
 def naming_callers(case: Case, callee: Workload, cut_at: datetime | None) -> list[Workload]:
-    """The same where logs are read, if it complains with the name of who was cut."""
-    named = re.compile(rf"(?<![\w-]){re.escape(callee.name)}(?![\w-])")
+    """Return the unchanged target if it became unready just after the callee's outage and its errors name the
+    callee.
+    """
+    pattern = re.compile(rf"(?<![\w-]){re.escape(callee.name)}(?![\w-])")
     return [
-        one
-        for one in _unready_after(case, callee.namespace, cut_at)
-        if any(named.search(said.value) for pod in one.living for said in quote(case, pod, at_least=COMPLAINT))
+        workload
+        for workload in _find_unready_targets(case, callee.namespace, cut_at)
+        if any(
+            pattern.search(citation.value)
+            for pod in workload.living
+            for citation in quote(case, pod, at_least=COMPLAINT)
+        )
     ]
 
 
-def _unready_after(case: Case, place: str, at: datetime | None) -> list[Workload]:
-    asked = (w for w in case.workloads if w.ref in case.target_refs and w.namespace == place and is_unchanged(w))
-    return [w for w in asked if at and (since := unready_since(case, w)) and at <= since <= at + _RIGHT_AFTER]
+def _find_unready_targets(case: Case, namespace: str, at: datetime | None) -> list[Workload]:
+    targets = (w for w in case.workloads if w.ref in case.target_refs and w.namespace == namespace and is_unchanged(w))
+    return [w for w in targets if at and (since := unready_since(case, w)) and at <= since <= at + _MAX_UNREADY_DELAY]
 
 
 def followed_by(presumed: list[Workload]) -> str:
-    """The end of a summary."""
-    return f"; {presumed[0].ref} stopped being ready right after" if presumed else ""
+    """Return a summary suffix that names the presumed caller, or an empty string."""
+    return f"; {presumed[0].ref} became unready immediately afterwards" if presumed else ""

@@ -1,4 +1,4 @@
-"""Requests that are refused for what they are: most of one route, until now, with one status of the 4xx."""
+"""Detect routes on which most current requests get the same 4xx status."""
 
 from __future__ import annotations
 
@@ -21,16 +21,20 @@ _REQUEST = re.compile(
     r"\"(?P<method>GET|POST|PUT|PATCH|DELETE) (?:https?://[^/\s]+)?/(?P<path>[^/\s?\"]*)[^\"]{0,800}\""
     r" (?P<status>[1-5]\d\d)\b"
 )
-"""The common format of access logs: NGINX, Apache, Traefik, and what imitates them."""
-_LIMITS = {"413": "the body is larger than allowed", "414": "the URL is too long", "431": "the headers are too large"}
-"""Who answers so has a limit that his clients do not keep to: never an everyday answer to most of a route."""
-_OFTEN, _MOST = 10, 0.8
+"""The Common Log Format, used by NGINX, Apache, Traefik and others."""
+_SIZE_LIMIT_STATUSES = {
+    "413": "the body is larger than allowed",
+    "414": "the URL is too long",
+    "431": "the headers are too large",
+}
+"""Statuses for exceeded size limits. These are never normal for most requests to a route."""
+_OFTEN, _MIN_REJECTED_RATIO = 10, 0.8
 _BODY_SIZE = "nginx.ingress.kubernetes.io/proxy-body-size"
 
 
 @dataclass(frozen=True, slots=True)
 class Refusing:
-    """``by``: the Ingress that the log names, else the pod that wrote it. ``count``: of refused requests."""
+    """Rejected requests on one route. ``by`` is the Ingress named in the log, or else the pod that wrote it."""
 
     by: TargetRef
     count: int
@@ -39,52 +43,63 @@ class Refusing:
 
 
 def refusing(case: Case) -> Refusing | None:
-    """Where most is refused. What was always answered so is what clients ask for, unless it tells of a limit."""
-    return case.once("refusing", lambda: max(_found(case), key=lambda one: one.count, default=None))
+    """Return the route with the most rejections. Routes that always failed are ignored, except for size limits."""
+    return case.once(
+        "refusing", lambda: max(_iter_rejections(case), key=lambda rejection: rejection.count, default=None)
+    )
 
 
-def _found(case: Case) -> Iterator[Refusing]:
+def _iter_rejections(case: Case) -> Iterator[Refusing]:
     for log in case.evidence.logs:
         pod = case.find(kinds.POD, log.namespace, log.pod)
         if pod is None or log.previous or log.sampled:
             continue
-        for asked, status, places in _refused(case, log):
-            line = log.lines[places[-1]]
-            ingress = _ingress(case, line)
-            by = target_of(ingress or pod)
-            if case.asked_about(str(by), by.namespace):
-                why = f" ({_LIMITS[status]}{_limit(ingress, status, line)})" if status in _LIMITS else ""
-                words = f"most requests of {asked} are answered {status}{why}"
-                yield Refusing(by, len(places), words, (citing.of_log(log, line),))
+        for route, status, indices in _iter_rejected_routes(case, log):
+            line = log.lines[indices[-1]]
+            ingress = _find_ingress(case, line)
+            source = target_of(ingress or pod)
+            if case.asked_about(str(source), source.namespace):
+                detail = (
+                    f" ({_SIZE_LIMIT_STATUSES[status]}{_describe_body_limit(ingress, status, line)})"
+                    if status in _SIZE_LIMIT_STATUSES
+                    else ""
+                )
+                summary = f"most {route} requests return {status}{detail}"
+                yield Refusing(source, len(indices), summary, (citing.of_log(log, line),))
 
 
-def _refused(case: Case, log: Log) -> Iterator[tuple[str, str, list[int]]]:
-    """Method and first part of the path, the status, and where it stands."""
-    listened = case.listen(log)
+def _iter_rejected_routes(case: Case, log: Log) -> Iterator[tuple[str, str, list[int]]]:
+    """Yield the route (method and first path segment), status and line indices of each ongoing rejection."""
+    parsed = case.listen(log)
     routes: dict[str, list[tuple[int, str]]] = {}
-    for remark in listened.holding(('" 4', '" 2', '" 3')):
-        if (request := _REQUEST.search(remark.line)) is not None:
-            asked = f"{request['method']} /{request['path']}"
-            routes.setdefault(asked, []).extend((place, request["status"]) for place in remark.places)
-    for asked, answers in routes.items():
-        answers.sort()
-        for status, count in Counter(status for _, status in answers if status.startswith("4")).most_common(1):
-            places = [place for place, one in answers if one == status]
-            since = [one for place, one in answers if place >= places[0]]
-            begun = len(answers) - len(since) >= _OFTEN or status in _LIMITS
-            lasts = count >= _OFTEN and count >= _MOST * len(since) and listened.recency(places[-1]) >= NOW
-            if begun and lasts:
-                yield asked, status, places
+    for group in parsed.holding(('" 4', '" 2', '" 3')):
+        if (request := _REQUEST.search(group.line)) is not None:
+            route = f"{request['method']} /{request['path']}"
+            routes.setdefault(route, []).extend((index, request["status"]) for index in group.places)
+    for route, responses in routes.items():
+        responses.sort()
+        for status, count in Counter(status for _, status in responses if status.startswith("4")).most_common(1):
+            indices = [index for index, code in responses if code == status]
+            since = [code for index, code in responses if index >= indices[0]]
+            is_abnormal = len(responses) - len(since) >= _OFTEN or status in _SIZE_LIMIT_STATUSES
+            is_ongoing = (
+                count >= _OFTEN and count >= _MIN_REJECTED_RATIO * len(since) and parsed.recency(indices[-1]) >= NOW
+            )
+            if is_abnormal and is_ongoing:
+                yield route, status, indices
 
 
-def _ingress(case: Case, line: str) -> Object | None:
-    """The one whose backend ingress-nginx names in the line."""
-    known = upstreams(case).items() if "] [" in line else ()
-    return next((ingress for name, ingress in known if f" [{name}] " in line), None)
+def _find_ingress(case: Case, line: str) -> Object | None:
+    """Return the Ingress whose upstream an ingress-nginx log line names."""
+    by_upstream = upstreams(case).items() if "] [" in line else ()
+    return next((ingress for name, ingress in by_upstream if f" [{name}] " in line), None)
 
 
-def _limit(ingress: Object | None, status: str, line: str) -> str:
-    """Where the limit is set, if the gateway itself refuses: else the backend's status follows in its line."""
+def _describe_body_limit(ingress: Object | None, status: str, line: str) -> str:
+    """Describe the Ingress body size limit if the proxy returned the 413.
+
+    A backend's 413 appears twice in the line.
+    """
     if ingress is None or status != "413" or line.count(" 413") > 1:
         return ""
     allowed = fields.strings(ingress, "metadata", "annotations").get(_BODY_SIZE)

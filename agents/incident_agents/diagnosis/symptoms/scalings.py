@@ -1,4 +1,4 @@
-"""How the replicas of a Deployment were changed lately, as its controller tells it."""
+"""Parse a Deployment's recent ScalingReplicaSet events."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _SCALED = re.compile(
 
 
 class Scaling(NamedTuple):
-    """``before`` is 0 where it is not told."""
+    """A ReplicaSet scaling event. ``before`` is 0 if the event omits it."""
 
     up: bool
     replica_set: str
@@ -29,12 +29,14 @@ class Scaling(NamedTuple):
 
 
 def scalings(case: Case, deployment: Object) -> list[Scaling]:
-    """The newest first."""
-    told = ((_SCALED.search(fields.text(e, "message")), e) for e in case.events(deployment, "ScalingReplicaSet"))
-    return [Scaling(m["way"] == "up", m["set"], int(m["of"] or m["was"] or 0), int(m["to"]), e) for m, e in told if m]
+    """Return the Deployment's recent scaling events, newest first."""
+    matches = ((_SCALED.search(fields.text(e, "message")), e) for e in case.events(deployment, "ScalingReplicaSet"))
+    return [
+        Scaling(m["way"] == "up", m["set"], int(m["of"] or m["was"] or 0), int(m["to"]), e) for m, e in matches if m
+    ]
 
 
 def growth(case: Case, workload: Workload) -> list[Scaling]:
-    """Its latest steps up from some pods to more, the newest first; none in a rollout, whose pods replace others."""
-    ups = takewhile(lambda one: one.up and one.before > 0, scalings(case, workload.object))
-    return [] if workload.recent_rollout else list(ups)
+    """Return the latest consecutive scale-ups from a non-zero size, newest first. Empty after a recent rollout."""
+    scale_ups = takewhile(lambda scaling: scaling.up and scaling.before > 0, scalings(case, workload.object))
+    return [] if workload.recent_rollout else list(scale_ups)

@@ -1,4 +1,4 @@
-"""Several pods on the files of one volume, where only one process may have them."""
+"""Detect replicas that share a volume whose files need exclusive access."""
 
 from __future__ import annotations
 
@@ -10,14 +10,16 @@ from incident_commander.evidence.owners import claims_of
 
 
 def sharing(workload: Workload, told: Told | None) -> tuple[str, dict[str, str]]:
-    """How many do, as the end of a headline, and what helps now; both empty where nobody shares."""
+    """Return a summary suffix and scale-down advice if replicas share a PVC that needs exclusive access."""
     if told is None or not told.error.single:
         return "", {}
-    using = [set(claims_of(pod)) for pod in workload.living if pods.phase(pod) in ("Pending", "Running")]
-    shared = set.intersection(*using) if len(using) > 1 else set[str]()
+    claims_by_pod = [set(claims_of(pod)) for pod in workload.living if pods.phase(pod) in ("Pending", "Running")]
+    shared = set.intersection(*claims_by_pod) if len(claims_by_pod) > 1 else set[str]()
     if not shared:
         return "", {}
-    now = f"Scale it to one: kubectl scale {workload.kind}/{workload.name} -n {workload.namespace} --replicas=1. "
-    remedy = now + told.advice["remedy"]
-    words = f"; {len(using)} pods of it use claim {min(shared)}"
-    return words, {"remedy": remedy if len(remedy) <= LONGEST else now.strip()}
+    scale_down = (
+        f"Scale to 1 replica: kubectl scale {workload.kind}/{workload.name} -n {workload.namespace} --replicas=1. "
+    )
+    remedy = scale_down + told.advice["remedy"]
+    suffix = f"; {len(claims_by_pod)} replicas share PVC {min(shared)}"
+    return suffix, {"remedy": remedy if len(remedy) <= LONGEST else scale_down.strip()}

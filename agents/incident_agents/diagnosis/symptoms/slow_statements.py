@@ -1,4 +1,4 @@
-"""Statements that take long, by the log of a database or of whoever sends them."""
+"""Find slow database statements in server and client logs."""
 
 from __future__ import annotations
 
@@ -19,22 +19,22 @@ _DURATIONS = (
     ),
     re.compile(r"\[(?P<ms>\d{1,9})\.\d+ms\] \[rows:"),
 )
-"""PostgreSQL, MySQL, MongoDB; Hibernate and others of its kind, GORM."""
-_TIMED = ("duration", "query_time", "slow query", "slow sql", "ms] [rows:")
-_SLOW = 1000
-"""Milliseconds: below it nobody waits for it in vain."""
-_LOOKED_AT = 200
-"""Lines of one kind whose durations are read: the last ones."""
-_OFTEN = 3
-_SAME, _MANY = 0.8, 10
+"""Formats of PostgreSQL, MySQL, MongoDB, Hibernate and similar libraries, and GORM."""
+_DURATION_KEYWORDS = ("duration", "query_time", "slow query", "slow sql", "ms] [rows:")
+_MIN_SLOW_MILLISECONDS = 1000
+"""Faster statements are unlikely to cause timeouts."""
+_MAX_LINES_PER_PATTERN = 200
+"""Only the most recent lines are parsed for durations."""
+_MIN_SLOW_STATEMENTS = 3
+_MIN_DOMINANT_RATIO, _MIN_DOMINANT_COUNT = 0.8, 10
 _COMMIT = re.compile(r": (?:COMMIT|END)\b", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
 class Statements:
-    """``slowest`` in milliseconds; ``said`` are the last two.
+    """Slow statements. ``slowest`` is in milliseconds; ``said`` holds the last two lines of each log.
 
-    ``one``: nearly all of them are the same but for numbers: it is the statement that is slow, and not the database.
+    ``one`` means that nearly all differ only in numbers, so one query is slow rather than the whole database.
     """
 
     slowest: int = 0
@@ -44,29 +44,35 @@ class Statements:
 
 @once
 def slow_statements(case: Case, workload: Workload) -> Statements:
-    """Those that took too long until now; none for few."""
-    slowest, said, alike = 0, list[tuple[Log, str]](), list[int]()
-    for listened in case.listen_to(workload):
-        log, timed = listened.log, list[int]()
-        for remark in listened.holding(_TIMED):
-            places = [p for p in remark.places[-_LOOKED_AT:] if _milliseconds(log.lines[p]) >= _SLOW]
-            timed += places
-            alike.append(0 if _COMMIT.search(remark.line) else len(places))
-        if len(timed) >= _OFTEN and listened.recency(max(timed)) >= LATELY:
-            slowest = max(slowest, *(_milliseconds(log.lines[p]) for p in timed))
-            said += [(log, log.lines[p]) for p in sorted(timed)[-2:]]
-    most = max(alike, default=0)
-    return Statements(slowest, tuple(said), bool(said) and most >= max(_MANY, _SAME * sum(alike)))
+    """Return the workload's recent slow statements. The result is empty if there are only a few."""
+    slowest, lines, counts = 0, list[tuple[Log, str]](), list[int]()
+    for parsed in case.listen_to(workload):
+        log, slow_indices = parsed.log, list[int]()
+        for group in parsed.holding(_DURATION_KEYWORDS):
+            indices = [
+                p
+                for p in group.places[-_MAX_LINES_PER_PATTERN:]
+                if _parse_milliseconds(log.lines[p]) >= _MIN_SLOW_MILLISECONDS
+            ]
+            slow_indices += indices
+            counts.append(0 if _COMMIT.search(group.line) else len(indices))
+        if len(slow_indices) >= _MIN_SLOW_STATEMENTS and parsed.recency(max(slow_indices)) >= LATELY:
+            slowest = max(slowest, *(_parse_milliseconds(log.lines[p]) for p in slow_indices))
+            lines += [(log, log.lines[p]) for p in sorted(slow_indices)[-2:]]
+    top_count = max(counts, default=0)
+    return Statements(
+        slowest, tuple(lines), bool(lines) and top_count >= max(_MIN_DOMINANT_COUNT, _MIN_DOMINANT_RATIO * sum(counts))
+    )
 
 
 def only_statement(workload: Workload) -> str:
-    """Stands for the one slow statement of a database, as references do for objects."""
+    """Return a pseudo-reference for the database's single slow statement, used to link findings."""
     return f"Statement/{workload.ref}"
 
 
-def _milliseconds(line: str) -> int:
+def _parse_milliseconds(line: str) -> int:
     for pattern in _DURATIONS:
         if (match := pattern.search(line)) is not None:
-            told = match.groupdict()
-            return int(told["ms"]) if told.get("ms") else 1000 * int(told["s"])
+            groups = match.groupdict()
+            return int(groups["ms"]) if groups.get("ms") else 1000 * int(groups["s"])
     return 0

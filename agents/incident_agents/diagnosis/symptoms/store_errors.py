@@ -1,4 +1,4 @@
-"""What is wrong with a database, a cache or a broker, by the errors that every client library passes on."""
+"""Database, cache and broker errors that client libraries pass through, mapped to causes."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from incident_commander.evidence.logs import lexicon
 from incident_commander.evidence.logs.matcher import Phrases
 
 POOL = "pool"
-"""Of a pool of connections in the caller, whatever its database: one alone is the caller's own matter."""
+"""A client-side connection pool for any database. One exhausted pool is the client's own problem."""
 RELATIONAL = ("mysql", "postgresql", "mssql")
 _KINDS = (*RELATIONAL, "mongodb", "redis", "memcached", "amqp", "kafka", POOL)
 
@@ -24,31 +24,31 @@ CAUSES = {
     "CacheFull": Cause.CACHE_MEMORY_EXHAUSTED,
     "Backlog": Cause.MESSAGE_QUEUE_BACKLOG,
 }
-"""By meaning in the lexicon."""
+"""The cause for each lexicon key."""
 
 NOT_THERE = lexicon.phrases("NotThere")
-"""Whoever asks for it has a wrong name, or it was never made: no trouble of the store, though it logs an error."""
+"""A client requested something that does not exist. The server logs an error but is not at fault."""
 
 
 @dataclass(frozen=True, slots=True)
 class StoreError:
-    """Phrases that tell of a trouble with a store of one kind (its protocol, or ``POOL``)."""
+    """The patterns for one cause and one kind of data store (its protocol, or ``POOL``)."""
 
     cause: Cause
     kind: str
     phrases: Phrases
     until: Phrases | None = None
-    """Where they tell of a state that lasts, though logged only once: what ends it."""
+    """For a persistent state that is logged only once, the patterns that mark its end."""
 
 
-def _errors() -> Iterator[StoreError]:
+def _load_errors() -> Iterator[StoreError]:
     for meaning, cause in CAUSES.items():
-        told = lexicon.entries()[meaning]
-        for kind, entries in ((kind, told[kind]) for kind in _KINDS if kind in told):
+        by_kind = lexicon.entries()[meaning]
+        for kind, entries in ((kind, by_kind[kind]) for kind in _KINDS if kind in by_kind):
             yield StoreError(cause, kind, Phrases(phrase for phrase, until in entries if not until))
             for phrase, until in entries:
                 if until:
                     yield StoreError(cause, kind, Phrases([phrase]), Phrases([until]))
 
 
-ERRORS = tuple(_errors())
+ERRORS = tuple(_load_errors())

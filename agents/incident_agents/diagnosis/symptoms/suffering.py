@@ -1,4 +1,4 @@
-"""Who feels a trouble: a workload, or those that call it, are not well, fail at their work, or have an alert."""
+"""Determine impact: whether a workload or its callers are unhealthy, failing requests or alerting."""
 
 from __future__ import annotations
 
@@ -13,20 +13,22 @@ from incident_commander.evidence import fields
 
 
 def suffers(case: Case, workload: Workload) -> bool:
-    """Whether it is not well, or an alert fires about it."""
-    well = workload.health.healthy is not False and not case.sick_of(workload)
-    return not well or any(about is workload for _, about in alerted(case))
+    """Return True if the workload is unhealthy or has a firing alert."""
+    healthy = workload.health.healthy is not False and not case.sick_of(workload)
+    return not healthy or any(subject is workload for _, subject in alerted(case))
 
 
 @once
 def felt(case: Case, workload: Workload) -> tuple[Workload, ...]:
-    """It, if it suffers or fails at much of its work, and all callers that do."""
-    near = {workload.ref, *above(calls(case), workload.ref)}
-    return tuple(w for w in case.workloads if w.ref in near and (suffers(case, w) or failing(case, w) is not None))
+    """Return the workload and its transitive callers, limited to those that are unhealthy, alerting or failing."""
+    refs = {workload.ref, *above(calls(case), workload.ref)}
+    return tuple(w for w in case.workloads if w.ref in refs and (suffers(case, w) or failing(case, w) is not None))
 
 
 def unready_since(case: Case, workload: Workload) -> datetime | None:
-    """When the first of its pods stopped being ready."""
-    ready = (fields.condition(pod, "Ready") for pod in case.sick_of(workload))
-    times = (fields.moment(one, "lastTransitionTime") for one in ready if one.get("status") == "False")
+    """Return when the first of the workload's pods became unready."""
+    conditions = (fields.condition(pod, "Ready") for pod in case.sick_of(workload))
+    times = (
+        fields.moment(condition, "lastTransitionTime") for condition in conditions if condition.get("status") == "False"
+    )
     return min((at for at in times if at is not None), default=None)

@@ -1,4 +1,4 @@
-"""Requests for paths that a server does not know, in the words of its framework."""
+"""Recognise the "no such route" errors of web frameworks."""
 
 from __future__ import annotations
 
@@ -8,6 +8,9 @@ UNKNOWN = phrases("UnknownPath")
 
 
 def refused(line: str) -> str:
-    """The path that a line refuses. Loggers write requests between quotation marks, and they are no quotations."""
+    """Return the unknown path in a log line, or an empty string.
+
+    Quoted text is searched too: loggers quote requests.
+    """
     match = UNKNOWN.search(line)
     return match["path"] if match is not None else ""

@@ -1,33 +1,36 @@
-"""Errors whose meaning is known: what programs say, what helps against it, and what does not. One file per system.
+"""The catalogue of known errors and their remedies, with one TOML file per product.
 
-To add one see docs/developing.md. An entry is a table with the name of its meaning:
+See docs/developing.md to add one. Each entry is a table named after the error, with these keys:
 
-phrases    as in the lexicon; without them it takes those that the lexicon has under its name, or under ``meanings``
-means      what it comes to, where the message does not say it plainly: a verdict tells both
-words      instead, where a node says it of itself: what goes on after its name
-remedy     what a person does; ``{it}`` is what the phrase names so, else ``named``
-avoid      what people may try, and does not help or makes it worse
-cause      where another one than that the program crashes, or does not answer, is right; ``resource`` is its fact
-rollback   whether the revision before works
-of_node    whether the same program works where the node is another
-everyday   programs that go on say so as well: it counts only in a line that stands out by itself
-outside    whether nothing in the cluster mends it: no plan is made
-single     only one process may have the files that it is about
-quiet      programs say it as mere information
-unnoticed  whether those suffer whom it serves, while it is well itself: it counts without an alert about it, however
-           calmly it is said
-for_good   whether the program then stops that part of its work until it starts again, though it runs on
-by_others  whether somebody else who asks the same address brings it
-whose      whom the remedy is about, where others say it: a word in the name of a workload beside them
-at_store   whether the store that the program asks is what has to be changed; the file has the name of its kind
-coordinated  whether what it misses is kept by others: ZooKeeper, ClickHouse Keeper, etcd, Consul
-right      whether its user lacks a right, which a custom resource may grant
-asked      whether it is about what somebody wants of a controller: his own state tells it, where that is known
-of_owner   its remedy is another owner of files, which is no use where the line says that nobody can write
-unless     another meaning, which explains it where the same log has both; ``*``: any other
-until      a phrase by which the same log tells later that it is over
-source     where the remedy, or the message, is described
-example    a line that tells of it; ``unlike`` is one that does not, though it has the same subject
+phrases         patterns in lexicon syntax; default: the lexicon entries named in ``meanings``, or by the table name
+means           a clause shown after the quoted line, if the message is not self-explanatory
+words           for node errors, the clause that follows the node's name
+explanation     what the error means, with closing punctuation; shown before the remedy and in the summary
+remedy          what to do; ``{it}`` is the pattern's group ``it``, or else the value of ``named``
+target          the object to change, as ``Kind/name``; ``Secret`` alone means the one that the workload uses
+creates_target  the target has to be created
+expands_volume  the remedy also applies to a VolumeFull finding about the same workload
+avoid           tempting actions that do not help or cause harm
+cause           overrides the default cause (a crash or no response); ``resource`` and ``condition`` set its facts
+rollback        a rollback fixes the error
+of_node         the application would work on another node
+everyday        healthy applications also log it, so it applies only to lines already selected as errors
+outside         it cannot be fixed in the cluster, so no plan is proposed
+single          the affected files need exclusive access by one process
+quiet           it may be logged at info level
+unnoticed       it affects clients while the pod looks healthy, so it applies at any log level and without an alert
+for_good        the process keeps running, but the affected work stops until a restart
+by_others       another client of the same address causes it
+whose           part of the name of the nearby workload that the remedy applies to, if a client logs the error
+at_store        the fix is in the data store rather than the client; the file is named after the store's kind
+coordinated     the missing state is held in ZooKeeper, ClickHouse Keeper, etcd or Consul
+right           the account lacks a permission that a custom resource may grant
+asked           it concerns a resource that a controller reconciles; that resource's status takes precedence
+of_owner        the remedy changes file ownership, so it does not apply to a read-only file system
+unless          another entry that takes precedence if the same log matches both; ``*`` means any other
+until           a pattern that marks the error as resolved later in the same log
+source          the documentation of the message or remedy
+example         a line that must match; ``unlike`` is a similar line that must not
 """
 
 from __future__ import annotations
@@ -48,18 +51,18 @@ from incident_commander.evidence.logs.sieve import Sieve
 
 ANY = "*"
 _FULL_STOP = re.compile(r"(?<=\w)\.$")
-_LAST = ("migrations", "stores", "programs")
-"""Files that are about any program: what a system says itself tells more."""
+_GENERIC_CATALOGUES = ("migrations", "stores", "programs")
+"""Catalogues that apply to any application. They are matched last, after the product-specific ones."""
 
 
 @dataclass(frozen=True, eq=False)
 class KnownError:
-    """One entry; the module explains its fields."""
+    """A catalogue entry. The module docstring describes its fields."""
 
     name: str
     remedy: str
     phrases: Phrases
-    """The more telling ones first."""
+    """The patterns, most specific first."""
     example: str
     unlike: str
     named: str = ""
@@ -87,114 +90,114 @@ class KnownError:
     unless: str = ""
     until: str = ""
     system: str = ""
-    """The file that it stands in."""
+    """The name of the catalogue file, without its extension."""
     condition: str = "MemoryPressure"
     """The node condition, if the cause is NodePressure."""
 
     @cached_property
-    def _places(self) -> dict[str, int]:
+    def _pattern_indices(self) -> dict[str, int]:
         return {pattern: n for n, pattern in enumerate(self.phrases.patterns)}
 
     def place(self, said: re.Match[str]) -> int:
-        """Of the phrase among its own."""
-        return self._places[said.re.pattern]
+        """Return the index of the matched pattern within this entry."""
+        return self._pattern_indices[said.re.pattern]
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """What a line tells of, and in which words."""
+    """A known error and its regular expression match in a line."""
 
     error: KnownError
     said: re.Match[str]
 
     @property
     def named(self) -> str:
-        """A setting, an option, a library, the version that wrote the data; or the empty string."""
+        """The captured setting, option, library or data version, or an empty string."""
         groups = self.said.groupdict()
         if groups.get("data"):
             return f"version {groups['data']}"
-        named = groups.get("it") or groups.get("name") or ""
-        return _FULL_STOP.sub("", named)
+        name = groups.get("it") or groups.get("name") or ""
+        return _FULL_STOP.sub("", name)
 
     @property
     def meaning(self) -> str:
-        """What the line comes to, as an addition to it; empty where it says so itself."""
+        """The entry's ``means`` text in parentheses, to append to the quoted line. Empty if it has none."""
         return f" ({self.error.means.replace('{it}', self.named[:60])})" if self.error.means else ""
 
     @property
     def advice(self) -> dict[str, str]:
-        """What to do about it, as the facts ``remedy`` and ``avoid``."""
+        """The ``remedy`` and ``avoid`` facts, with placeholders filled in."""
         facts = {"remedy": self.error.remedy.replace("{it}", (self.named or self.error.named)[:60])}
         return facts | {"avoid": self.error.avoid} if self.error.avoid else facts
 
 
 def read(path: Path) -> Iterable[KnownError]:
-    """The entries of a file, in their order."""
+    """Yield the entries of a catalogue file in order."""
     for name, entry in tomllib.loads(path.read_text(encoding="utf-8")).items():
-        yield _known(name, system=path.stem, **entry)
+        yield _parse_entry(name, system=path.stem, **entry)
 
 
-def _known(
+def _parse_entry(
     name: str, *, phrases: Iterable[str] = (), meanings: Iterable[str] = (), cause: str = "", **rest: Any
 ) -> KnownError:
-    told = Phrases(phrases) if phrases else lexicon.phrases(*(meanings or [name]))
+    patterns = Phrases(phrases) if phrases else lexicon.phrases(*(meanings or [name]))
     typed = {key: rest.pop(key) for key in Remedy.__slots__ if key in rest}
     return KnownError(
-        name, Remedy(rest.pop("remedy"), **typed), phrases=told, cause=Cause(cause) if cause else None, **rest
+        name, Remedy(rest.pop("remedy"), **typed), phrases=patterns, cause=Cause(cause) if cause else None, **rest
     )
 
 
-def _order(path: Path) -> tuple[int, str]:
-    return (_LAST.index(path.stem) + 1 if path.stem in _LAST else 0, path.stem)
+def _get_priority(path: Path) -> tuple[int, str]:
+    return (_GENERIC_CATALOGUES.index(path.stem) + 1 if path.stem in _GENERIC_CATALOGUES else 0, path.stem)
 
 
-ALL = tuple(error for path in sorted(Path(__file__).parent.glob("*.toml"), key=_order) for error in read(path))
-"""Of two that a line tells of, the first counts."""
+ALL = tuple(error for path in sorted(Path(__file__).parent.glob("*.toml"), key=_get_priority) for error in read(path))
+"""All entries in priority order: the first match wins."""
 TELLING = tuple(error for error in ALL if not error.everyday)
 EVERYDAY = tuple(error for error in ALL if error.everyday)
 
 
 @cache
-def _by_text() -> tuple[tuple[str, ...], Sequence[KnownError]]:
-    """Texts of which each line has one that a telling one is told by, and beside each whose it is."""
-    found = [(text, error) for error in TELLING for text in error.phrases.texts]
-    return tuple(text for text, _ in found), [error for _, error in found]
+def _build_prefilter() -> tuple[tuple[str, ...], Sequence[KnownError]]:
+    """Return the prefilter substrings of all distinctive errors, and the error that each belongs to."""
+    pairs = [(text, error) for error in TELLING for text in error.phrases.texts]
+    return tuple(text for text, _ in pairs), [error for _, error in pairs]
 
 
 def possible_in(said: str | Sieve) -> list[KnownError]:
-    """Those of the telling ones of which some words stand in a text in lower case."""
-    texts, errors = _by_text()
+    """Return the distinctive errors that may match a lower-case text, using a fast substring prefilter."""
+    texts, errors = _build_prefilter()
     sieve = Sieve(said) if isinstance(said, str) else said
-    return list(dict.fromkeys(errors[place] for place in sieve.holds(texts)))
+    return list(dict.fromkeys(errors[index] for index in sieve.holds(texts)))
 
 
 @lru_cache(maxsize=2000)
 def told_by_product(words: str) -> Told | None:
-    """What a product says of somebody, in an event or a condition.
+    """Match an event or condition message against the product-specific errors.
 
-    What any program may say is left out: of a platform it mostly means something else.
+    Generic application errors are excluded because they usually mean something else in a platform message.
     """
-    return first_of((error for error in possible_in(words.lower()) if error.system not in _LAST), words)
+    return first_of((error for error in possible_in(words.lower()) if error.system not in _GENERIC_CATALOGUES), words)
 
 
 def advice_about(words: str) -> dict[str, str]:
-    """What helps against that; empty where it is not known."""
-    told = told_by_product(words)
-    return told.advice if told is not None else {}
+    """Return the advice facts for an event or condition message, or an empty dict if it is not a known error."""
+    match = told_by_product(words)
+    return match.advice if match is not None else {}
 
 
 def first_of(errors: Iterable[KnownError], line: str) -> Told | None:
-    """What a line tells of."""
-    found = ((error, error.phrases.match(line)) for error in errors)
-    told = next((Told(error, said) for error, said in found if said is not None), None)
-    return None if told is None else (_read_only(told) or told)
+    """Return the first of the errors that matches the line, or None."""
+    attempts = ((error, error.phrases.match(line)) for error in errors)
+    first = next((Told(error, match) for error, match in attempts if match is not None), None)
+    return None if first is None else (_match_read_only(first) or first)
 
 
 _READ_ONLY = next(error for error in ALL if error.name == "FileSystemReadOnly")
 
 
-def _read_only(told: Told) -> Told | None:
-    """What a line tells of instead, where all that is advised is another owner, and nobody at all can write."""
-    if not told.error.of_owner or "read-only" in told.said[0].lower():
+def _match_read_only(match: Told) -> Told | None:
+    """Return the read-only file system error if it also matches, since changing file ownership would not help."""
+    if not match.error.of_owner or "read-only" in match.said[0].lower():
         return None
-    return first_of([_READ_ONLY], told.said.string)
+    return first_of([_READ_ONLY], match.said.string)
