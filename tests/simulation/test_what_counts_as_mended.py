@@ -42,7 +42,8 @@ async def test_pods_that_serve_on_without_what_the_next_one_needs_are_no_proof()
     assert [attempt.outcome for attempt in status.execution.attempts] == [StepOutcome.APPLIED], status.message
     assert (status.phase, status.outcome) == (Phase.ESCALATED, Outcome.ESCALATED), status.message
     assert (
-        f"the next restart, drain or scale-up of Deployment/{service.namespace}/{service.name} fails" in status.message
+        f"the next restart, drain or scale-up of Deployment/{service.namespace}/{service.name} will fail"
+        in status.message
     )
 
 

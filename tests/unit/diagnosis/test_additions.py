@@ -68,7 +68,7 @@ def test_a_limit_that_the_template_has_is_nobody_elses() -> None:
 )
 def test_a_container_that_the_template_lacks_was_injected(message: str, added: str) -> None:
     top = first(message, ASKS)
-    assert f"{added} is not in its template" in top.summary
+    assert f"{added} is not in the pod template" in top.summary
     assert "injector" in top.facts["remedy"]
 
 

@@ -94,7 +94,7 @@ def missing_secret(*, still_needed: bool = True) -> Release:
 def test_pods_that_serve_on_hide_a_secret_that_the_next_one_will_miss() -> None:
     release = missing_secret()
     assert release.found.hypotheses[0].cause is Cause.CONFIG_MISSING, told(release.found)
-    assert "the next restart, drain or scale-up of Deployment/shop/web fails" in release.stands()
+    assert "the next restart, drain or scale-up of Deployment/shop/web will fail" in release.stands()
 
 
 def test_after_an_edit_was_taken_back_only_what_is_missing_now_counts():
@@ -175,7 +175,7 @@ def test_a_crash_of_another_release_is_over_with_it_and_that_of_the_same_is_not(
 
 def test_a_leak_is_not_mended_by_a_restart_but_by_another_program() -> None:
     for old, said in (
-        (container(image="web:2"), "full again about 2.0 h after each start"),
+        (container(image="web:2"), "out of memory again about 2.0 h after each start"),
         (container(image="web:1"), ""),
     ):
         release = Release(old, container(image="web:2"), crash_looping(), ("BackOff", "Back-off restarting"))

@@ -1,4 +1,4 @@
-"""An alert that fires about a workload says that it is not well, though nothing tells why."""
+"""An alert that is firing for a workload says that it is not well, though nothing tells why."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def test_what_is_well_by_its_pods_is_not_called_healthy_while_an_alert_names_it(
 def test_the_alert_is_cited_and_named() -> None:
     found = work_up(replace(evidence(WEB, *OBJECTS), alerts=[firing(app="web")]), None, NOW).diagnosis.hypotheses[0]
     assert "HighErrorRate" in found.summary
-    assert "names no cause" in found.summary
+    assert "no cause was identified" in found.summary
     assert (found.evidence[0].kind, found.evidence[0].ref) == (CitationKind.ALERT, "HighErrorRate")
 
 
@@ -100,9 +100,9 @@ def test_good_health_says_what_it_leaves_open_of_an_alert() -> None:
         return work_up(replace(evidence(WEB, *OBJECTS), alerts=[alert]), None, NOW).diagnosis.hypotheses[0].summary
 
     failed = firing("Orders fail", app="web").model_copy(update={"annotations": {"grafana_state_reason": "Error"}})
-    assert "nobody measured what alert Orders fail is about" in said(failed)
+    assert "alert Orders fail has no measurement" in said(failed)
     assert "whose pods are all ready" in said(firing("KubeDeploymentReplicasMismatch", deployment="web"))
-    assert "nothing here shows what it says" in said(firing("KubeDeploymentRolloutStuck", app="web"))
+    assert "the evidence does not confirm it" in said(firing("KubeDeploymentRolloutStuck", app="web"))
 
 
 def test_an_alert_that_prometheus_will_send_again_fires() -> None:

@@ -72,10 +72,10 @@ def test_the_summary_quotes_a_complaint_without_a_level(line: str) -> None:
 @pytest.mark.parametrize(
     ("line", "said"),
     [
-        ("FATAL: already running, see /run/web/web.pid", "a new one has an empty /run/web"),
-        ("ln: failed to create symbolic link '/run/web/tool': File exists", "a new one has an empty /run/web"),
-        ("FATAL: already running, see /data/web.pid", "Delete the lock file /data/web.pid from claim d"),
-        ("FATAL /data/.lock exists: in use by web-7f9c, refusing to start", "Delete the lock file /data/.lock"),
+        ("FATAL: already running, see /run/web/web.pid", "starts with an empty /run/web"),
+        ("ln: failed to create symbolic link '/run/web/tool': File exists", "starts with an empty /run/web"),
+        ("FATAL: already running, see /data/web.pid", "Delete the stale lock file /data/web.pid from PVC d"),
+        ("FATAL /data/.lock exists: in use by web-7f9c, refusing to start", "Delete the stale lock file /data/.lock"),
         ("FATAL /data/LOCK: already held by process 1: resource temporarily unavailable", "Only one process may"),
         ("ERROR could not get the lock, held by web-7f9c8d5b44-x7k2p", "Pod web-7f9c8d5b44-x7k2p no longer exists"),
         ("ERROR could not get the lock, held by jobs-7f9c8d5b44-x7k2p", ""),
@@ -116,7 +116,7 @@ def test_damaged_files_that_go_with_the_pod_are_told_from_those_that_stay(line: 
     ]
     top = diagnose(evidence(web, *objects, logs=[log(objects[3], line, previous=True)]), incident(), NOW).hypotheses[0]
     assert top.facts.get("damagedFiles", "none") == (folder or "none")
-    assert ("a new one has an empty /var/cache/web" in top.facts.get("remedy", "")) is bool(folder)
+    assert ("starts with an empty /var/cache/web" in top.facts.get("remedy", "")) is bool(folder)
 
 
 @pytest.mark.parametrize(("folder", "afresh"), [("/cache", "/cache"), ("/srv", "none")])
@@ -135,7 +135,7 @@ def test_a_workload_that_a_custom_resource_manages_is_to_be_mended_there() -> No
     web["metadata"]["ownerReferences"] = [above]
     top = diagnose(evidence(web, *objects), incident(), NOW).hypotheses[0]
     assert str(top.object) == "Website/shop/front"
-    assert "Deployment/shop/web is made from Website/shop/front" in top.summary
+    assert "Deployment/shop/web is managed by Website/shop/front" in top.summary
 
 
 def test_the_summary_says_what_the_container_said_last() -> None:
@@ -282,7 +282,7 @@ def test_a_lock_on_a_claim_that_another_pod_uses_may_be_that_pods() -> None:
     other["spec"]["volumes"] = objects[3]["spec"]["volumes"]
     said = log(objects[3], "FATAL /data/.lock exists, refusing to start", previous=True)
     top = diagnose(evidence(web, *objects, other, logs=[said]), incident(), NOW).hypotheses[0]
-    assert "Delete the lock file" not in top.facts.get("remedy", "")
+    assert "Delete the stale lock file" not in top.facts.get("remedy", "")
 
 
 def test_a_program_that_says_why_it_ends_does_not_end_by_its_new_probes() -> None:
@@ -328,7 +328,7 @@ def test_a_new_volume_that_hides_files_of_the_program_is_told() -> None:
     web, objects = rolled_out(crash_looping(code=1), volumeMounts=[{"name": "uploads", "mountPath": "/opt/app"}])
     said = log(objects[3], "Error: ENOENT: no such file or directory, open '/opt/app/package.json'", previous=True)
     top = diagnose(evidence(web, *objects, logs=[said]), incident(), NOW).hypotheses[0]
-    assert "volume uploads is mounted over /opt/app, and hides the program there" in top.summary
+    assert "volume uploads is mounted over /opt/app and hides" in top.summary
 
 
 @pytest.mark.parametrize("age", [600, 86400 * 40])
@@ -343,7 +343,7 @@ def test_an_empty_volume_over_the_settings_of_the_image_hides_them(age: float) -
     missed = "sed: can't read /opt/web/conf/web.properties: No such file or directory"
     made.logs.append(log(made.pods["web"], missed, container="web", previous=True))
     top = made.diagnose().hypotheses[0]
-    assert ("hides what the image has there" in top.summary) == (age == 600)
+    assert ("hides the image's files" in top.summary) == (age == 600)
     assert ("initContainer" in top.facts.get("remedy", "")) == (age == 600)
 
 

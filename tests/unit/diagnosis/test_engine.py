@@ -186,4 +186,4 @@ def test_a_workload_is_not_called_healthy_when_fewer_pods_were_read_than_it_has(
     for target, called in ((None, None), (target_of(web), incident())):
         found = diagnose(evidence(target, web, *fewer), called, NOW)
         assert not is_healthy(found)
-        assert "1 of its 2 pods" in found.hypotheses[0].summary
+        assert "1 of 2 pods" in found.hypotheses[0].summary

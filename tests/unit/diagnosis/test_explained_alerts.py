@@ -75,34 +75,35 @@ def called(target: TargetRef, *alerts: Alert, more: tuple[Object, ...] = ()) -> 
         (
             alert("KubePodNotReady", namespace=NS, pod="web-6d4b75cb6d-zzzzz"),
             [evicted()],
-            "about pods that were evicted 3 days ago and were replaced; delete them: kubectl delete pods -n shop",
+            "for pods that were evicted 3 days ago and were replaced; delete them: kubectl delete pods -n shop",
         ),
-        (alert("TooManyFailedPods", namespace=NS), [evicted()], "about pods that were evicted 3 days ago"),
-        (alert("KubeNodeNotReady", node="spot-7"), [], "about Node spot-7, which does not exist any more"),
+        (alert("TooManyFailedPods", namespace=NS), [evicted()], "for pods that were evicted 3 days ago"),
+        (alert("KubeNodeNotReady", node="spot-7"), [], "for Node spot-7, which no longer exists"),
         (
             alert("KubePodNotReady", namespace="preview-41", pod="web-1"),
             [],
-            "about namespace preview-41, which does not exist in this cluster",
+            "for namespace preview-41, which does not exist in this cluster",
         ),
         (
             alert("KubeJobNotCompleted", namespace=NS, job_name="seed"),
             [job("seed", conditions=[{"type": "Complete", "status": "True"}])],
-            "about Job seed, which has completed",
+            "for Job seed, which has completed",
         ),
         (
             alert("KubeSchedulerDown", minutes=9000, summary="Target disappeared from Prometheus target discovery."),
             [event(pod(RS, "abcde"), "Scheduled", "Successfully assigned", kind="Normal", age=20)],
-            "because Prometheus cannot scrape it, as on managed clusters; it works: its last Scheduled was 20",
+            "because Prometheus cannot scrape the component, which is common on managed clusters; "
+            "it is working: its last Scheduled event was 20",
         ),
         (alert("CPUThrottlingHigh", severity="info", namespace=NS, pod="web-1"), [], "for information only"),
-        (alert("Watchdog", severity="none"), [], "on purpose"),
+        (alert("Watchdog", severity="none"), [], "by design"),
     ],
     ids=lambda value: value.name if isinstance(value, Alert) else "",
 )
 def test_the_state_explains_an_alert_for_good(fires: Alert, more: list[Object], words: str) -> None:
     found = asked(fires, more=tuple(more))
     assert found.verdict is Verdict.HEALTHY
-    assert f"{fires.name} fires {words}" in found.diagnosis.hypotheses[0].summary
+    assert f"{fires.name} is firing {words}" in found.diagnosis.hypotheses[0].summary
     assert found.diagnosis.explained
 
 
@@ -110,7 +111,9 @@ def test_an_alert_about_a_restart_that_took_place_is_not_called_groundless():
     restarted = pod(RS, "klmnz", running(restarts=1, age=1100, lastState=ended(1, "Error", since=1100)))
     found = asked(alert("PodRestarted", namespace=NS, pod="web-6d4b75cb6d-klmnz"), more=(restarted,))
     told = " ".join(one.summary for one in found.diagnosis.hypotheses)
-    assert "PodRestarted fires about Deployment/web, which is ready again: its last restart was 18 minutes ago" in told
+    assert (
+        "PodRestarted is firing for Deployment/web, which is ready again: its last restart was 18 minutes ago" in told
+    )
 
 
 def test_what_may_come_back_is_explained_and_still_looked_after() -> None:
@@ -157,7 +160,7 @@ def test_an_owner_that_a_pods_name_merely_suggests_is_none_that_has_gone() -> No
 def test_a_namespace_is_said_to_be_deleted_only_while_that_is_seen() -> None:
     leaving = {**HERE, "metadata": {"name": "preview-9", "deletionTimestamp": ago(minutes=1)}}
     found = asked(alert("KubePodNotReady", namespace="preview-9", pod="web-1"), more=(leaving,))
-    assert "about namespace preview-9, which is being deleted" in found.diagnosis.hypotheses[0].summary
+    assert "for namespace preview-9, which is being deleted" in found.diagnosis.hypotheses[0].summary
 
 
 @pytest.mark.parametrize(

@@ -314,7 +314,7 @@ def test_a_saved_query_or_a_rule_tells_who_waits_for_whom_outside(name: str, lab
     assert (top.cause, top.facts.get("dependency")) == (Cause.DEPENDENCY_SLOW, HOST), told(found)
 
 
-@pytest.mark.parametrize(("line", "helps"), [(LATE[0], "firewall"), (LIMITED[0], "less often")])
+@pytest.mark.parametrize(("line", "helps"), [(LATE[0], "firewall"), (LIMITED[0], "fewer requests")])
 def test_who_waits_for_a_host_outside_is_told_what_to_look_at(line: str, helps: str) -> None:
     made = shop()
     made.logs.append(log(made.pods["orders"], *[line] * 30, container="orders"))

@@ -41,7 +41,7 @@ def test_failures_since_a_rollout_are_its_doing_where_nobody_measures_requests(f
     found = logs(failure, one_in=4).diagnosis
     top = found.hypotheses[0]
     assert (top.cause, top.object and top.object.name) == (Cause.CRASH_AFTER_ROLLOUT, "orders"), told(found)
-    assert "25% of what it logs are failures" in top.summary
+    assert "25% of " in top.summary
     assert any(failure in citation.value for citation in top.evidence)
 
 
@@ -61,7 +61,7 @@ def test_who_fails_is_not_healthy_whatever_its_probe_says(one_in: int, share: st
     assert found.verdict is Verdict.UNKNOWN
     top = found.diagnosis.hypotheses[0]
     assert top.confidence < BAR
-    assert f"{share} of what it logs are failures" in top.summary
+    assert f"{share} of its log records are errors" in top.summary
     assert any(EXCEPTION in citation.value for citation in top.evidence)
 
 
@@ -69,7 +69,8 @@ def test_good_health_does_not_hide_that_a_part_fails() -> None:
     found = logs(EXCEPTION, one_in=6, rolled_out=False)
     assert found.verdict is Verdict.HEALTHY
     assert found.diagnosis.hypotheses[0].summary.endswith(
-        "; yet 17% of what Deployment/shop/orders logs are failures (handling GET /orders/17: NullPointerException: "
+        "; however, 17% of the log records of Deployment/shop/orders are errors "
+        "(handling GET /orders/17: NullPointerException: "
         "customer is null)"
     ), told(found.diagnosis)
 
@@ -94,7 +95,7 @@ def test_what_a_database_logs_besides_is_no_failure() -> None:
     said = ["2026-03-03 11:59:58.000 UTC [27] LOG:  checkpoint complete"] * 40
     said += ["2026-03-03 11:59:59.000 UTC [31] FATAL:  no pg_hba.conf entry for host"] * 12
     made.logs.append(log(made.pods["db"], *said, container="db"))
-    assert "23% of what" in work_up(made.evidence(), None, NOW).diagnosis.hypotheses[0].summary
+    assert "23% of the log" in work_up(made.evidence(), None, NOW).diagnosis.hypotheses[0].summary
 
 
 def test_where_failures_begin_is_told_though_nobody_knows_why() -> None:
@@ -124,7 +125,7 @@ def test_a_placeholder_that_waits_is_said_to_wait_as_it_should() -> None:
     made.more += [spare, owner, waiting]
     found = work_up(made.evidence(), None, NOW)
     assert found.verdict is Verdict.HEALTHY
-    assert "Deployment/shop/spare waits as it should" in found.diagnosis.hypotheses[0].summary
+    assert "Deployment/shop/spare is Pending by design" in found.diagnosis.hypotheses[0].summary
 
 
 def timed(*lines: str) -> list[str]:

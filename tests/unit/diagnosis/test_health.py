@@ -74,7 +74,7 @@ class TestPodsEvictedLongAgo:
     def test_who_asks_about_one_hears_that_others_do_its_work(self) -> None:
         found = diagnosed(self.OLD[0], WEB, RS, *PODS, *self.OLD, *AROUND)
         assert is_healthy(found), told(found)
-        assert "Deployment/shop/web has its work done by others" in found.hypotheses[0].summary
+        assert "Deployment/shop/web replaced it" in found.hypotheses[0].summary
 
     def test_a_failed_pod_that_nobody_has_replaced_is_one(self) -> None:
         assert not is_healthy(diagnose(recorded_of_pods(self.OLD[0], node()), None, NOW))
@@ -166,7 +166,7 @@ class TestPodsThatHaveJustBeenStarted:
         for target in (None, web):
             found = diagnosed(target, web, old, new, pod(old, "abcde"), pod(old, "fghij"), young, *AROUND)
             assert not is_healthy(found)
-            assert "1 have just been started" in found.hypotheses[-1].summary
+            assert "1 are starting" in found.hypotheses[-1].summary
 
 
 class TestAJobThatWasTriedAgain:

@@ -73,7 +73,7 @@ def test_what_an_operator_made_is_changed_in_the_resource_that_it_is_made_from()
     top = diagnosed(made, owner, killed).diagnosis.hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.MEMORY_LIMIT_TOO_LOW, "Prometheus/shop/main")
     assert "kubectl edit prometheus.monitoring.coreos.com main -n shop" in top.facts["remedy"]
-    assert "Deployment/shop/prometheus-main is made from Prometheus/shop/main" in top.summary
+    assert "Deployment/shop/prometheus-main is managed by Prometheus/shop/main" in top.summary
 
 
 def test_the_topmost_resource_is_named_where_several_are_made_from_each_other() -> None:

@@ -56,7 +56,7 @@ def test_a_workload_is_known_by_a_part_of_its_name() -> None:
     made.logs.append(log(made.pods["pulsar-bookie"], "FATAL cannot read ledger 7", container="bookie", previous=True))
     found = made.diagnose()
     assert str(found.hypotheses[0].object) == "Deployment/shop/pulsar-bookie", told(found)
-    assert "Deployment/shop/web says" in found.hypotheses[0].summary
+    assert "Deployment/shop/web reports" in found.hypotheses[0].summary
 
 
 def test_what_a_controller_may_not_read_explains_those_that_refer_to_it() -> None:

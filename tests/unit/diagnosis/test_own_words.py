@@ -18,7 +18,7 @@ def test_what_a_program_waited_for_when_its_probe_ended_it_is_the_reason() -> No
     made.more += [event(orders, "Killing", "Container orders failed liveness probe, will be restarted")]
     made.logs.append(log(orders, "INFO starting", *[_WAITS] * 5, container="orders", previous=True))
     top = made.diagnose().hypotheses[0]
-    assert "says: Waiting for changelog lock....; therefore the liveness probe" in top.summary
+    assert "reports: Waiting for changelog lock....; as a result, the liveness probe" in top.summary
     assert "release-locks" in top.facts["remedy"]
 
 

@@ -43,7 +43,7 @@ def test_nothing_is_claimed_of_templates_that_were_not_pasted() -> None:
 
 def test_the_report_repeats_what_to_do_and_to_avoid_about_its_first_cause_and_who_can() -> None:
     report = rollout("12d", "3m")
-    assert (report.do, report.who) == ("Go back by one revision", "whoever owns Deployment/shop/cart")
+    assert (report.do, report.who) == ("Roll back one revision", "the owner of Deployment/shop/cart")
     assert report.avoid.startswith("a restart")
 
 
@@ -71,7 +71,7 @@ cart-6c8d7b9f54-x7k2p   1/1     Running   0          12m   app=cart,pod-template
 
 def test_nobody_has_to_allow_anything_where_a_program_itself_refuses_to_start() -> None:
     report = reported("2026-12-22 10:00:01 FATAL two shelves are called north; refusing to start\n")
-    assert report.do.startswith("Correct what it objects to")
+    assert report.do.startswith("Fix the problem that the application reports")
 
 
 def test_a_release_that_hangs_is_one_cause_and_no_refusal_besides() -> None:

@@ -22,9 +22,9 @@ def crashed(*said, asked="get pods", more=""):
     ("asked", "more", "advice"),
     [
         ("get pods", "", "Pod till-5c8b7d9f44-m7p2z no longer exists"),
-        ("get pods | grep -v Running", "", "Pod till-5c8b7d9f44-m7p2z holds it and is not shown"),
-        ("get pods -l tier=front", "", "Pod till-5c8b7d9f44-m7p2z holds it and is not shown"),
-        ("get pods", HOLDER, "Pod till-5c8b7d9f44-m7p2z holds it and still runs"),
+        ("get pods | grep -v Running", "", "Pod till-5c8b7d9f44-m7p2z holds the lock but is not in the input"),
+        ("get pods -l tier=front", "", "Pod till-5c8b7d9f44-m7p2z holds the lock but is not in the input"),
+        ("get pods", HOLDER, "Pod till-5c8b7d9f44-m7p2z holds the lock and is still running"),
     ],
     ids=["all pods", "filtered", "selected", "beside it"],
 )
@@ -103,7 +103,7 @@ def test_a_table_tells_how_long_ago_the_end_was_that_a_description_dates(restart
     assert (diagnosed(KILLED.format(restarts)).hypotheses[0].cause is Cause.MEMORY_LIMIT_TOO_LOW) is blamed
 
 
-@pytest.mark.parametrize(("age", "said"), [("3s", "is as it should be"), ("20m", "2 updated, 1 old")])
+@pytest.mark.parametrize(("age", "said"), [("3s", "is healthy"), ("20m", "2 updated, 1 old")])
 def test_pods_of_two_replica_sets_are_a_rollout_which_may_take_a_moment(age, said):
     rows = (
         "till-7d9f8c6b5d-x2k4q     1/1     Running            0             21m\n"

@@ -53,7 +53,10 @@ class TestAnAutoscalerWithoutFigures:
 
 
 def test_who_keeps_a_workload_at_zero_is_told() -> None:
-    assert "Deployment/default/cart is at zero as ScaledObject by-lag wants it" in first(deployment(0) + SCALER).summary
+    assert (
+        "Deployment/default/cart is intentionally scaled to zero by ScaledObject by-lag"
+        in first(deployment(0) + SCALER).summary
+    )
 
 
 @pytest.mark.parametrize(("replicas", "cause"), [(0, Cause.RECONCILIATION_PAUSED), (2, Cause.UNKNOWN)])
@@ -75,7 +78,7 @@ spec:
 
 
 def test_a_single_workload_is_not_counted_as_many() -> None:
-    assert "the only workload that could be judged is as it should be" in first(deployment(0) + SCALER).summary
+    assert "the only workload that could be assessed is healthy" in first(deployment(0) + SCALER).summary
 
 
 def test_what_a_person_writes_is_not_said_to_be_missing_from_a_capture() -> None:
@@ -220,7 +223,7 @@ def test_a_claim_that_waits_for_its_first_pod_is_explained() -> None:
         "  ----    ------                ----  ----                         -------\n"
         "  Normal  WaitForFirstConsumer  9s    persistentvolume-controller  waiting for first consumer to be created\n"
     )
-    assert "claim spare is Pending by design until a pod that uses it" in top.summary
+    assert "PVC spare is Pending by design until a pod that uses it" in top.summary
 
 
 def test_good_health_says_what_the_failed_pods_beside_it_are() -> None:
@@ -230,7 +233,7 @@ def test_good_health_says_what_the_failed_pods_beside_it_are() -> None:
         "cart-5f6b8d7c9d-m4n5p   1/1     Running   0          20d\n"
         "cart-5f6b8d7c9d-q7w2z   0/1     Evicted   0          31d\n"
     )
-    assert "pod cart-5f6b8d7c9d-q7w2z (Evicted) is only left over" in top.summary
+    assert "pod cart-5f6b8d7c9d-q7w2z (Evicted) is left over" in top.summary
 
 
 def test_an_init_container_whose_login_vault_refuses_is_the_cause() -> None:

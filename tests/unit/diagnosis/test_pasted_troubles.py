@@ -139,7 +139,7 @@ Events:
 def test_a_database_that_is_not_reached_is_asked_why_though_no_service_was_pasted() -> None:
     found = first(CALLER + PENDING)
     assert (found.cause, str(found.object)) == (Cause.UNSCHEDULABLE_RESOURCES, "StatefulSet/erp/erp-db")
-    assert found.summary.endswith("therefore Deployment/erp/erp-api cannot reach erp-db")
+    assert found.summary.endswith("impact: Deployment/erp/erp-api cannot reach erp-db")
 
 
 def test_a_full_disk_goes_before_the_node_that_is_not_ready_for_it() -> None:

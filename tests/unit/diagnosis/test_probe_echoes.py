@@ -32,7 +32,7 @@ def logged(line: str, seconds: Iterable[int], way: str = "tcpSocket", *probes: s
 )
 def test_a_greeting_that_is_broken_off_in_the_beat_of_a_tcp_probe_is_no_failure(found: Workup) -> None:
     assert found.verdict is Verdict.HEALTHY
-    assert "logs every 10 s is its readiness probe" in found.diagnosis.hypotheses[0].summary
+    assert "logs every 10 s comes from its readiness probe" in found.diagnosis.hypotheses[0].summary
 
 
 @pytest.mark.parametrize(

@@ -77,8 +77,8 @@ def test_every_score_is_told_in_words() -> None:
     cause, effect = rank(
         [finding(Cause.VOLUME_FULL, 80, {WEB}), finding(Cause.CRASH_LOOP, 90, {WEB})], frozenset({WEB}), frozenset()
     )
-    assert cause.reasons == ("80 by what it saw itself", "+2: it explains CrashLoop")
-    assert effect.reasons == ("90 by what it saw itself", "18 at most: VolumeFull explains it")
+    assert cause.reasons == ("80 from the analyser", "+2: it explains CrashLoop")
+    assert effect.reasons == ("90 from the analyser", "18 at most: VolumeFull explains it")
 
 
 class TestAlongCalls:
@@ -137,7 +137,7 @@ class TestOneIncidentHasOneCause:
             there = replace(finding(Cause.NETWORK_LATENCY, sure, {self.OTHER}), object=other)
             weighed = rank([here, there], frozenset(), frozenset())
             assert [f.confidence for f in weighed] == found
-            assert "another place" in weighed[1].reasons[-1]
+            assert "likely location" in weighed[1].reasons[-1]
 
     def test_of_two_that_explain_each_other_the_surer_comes_first(self) -> None:
         crash, probe = finding(Cause.CRASH_LOOP, 70, {WEB}), finding(Cause.PROBE_MISCONFIGURED, 86, {WEB})

@@ -62,7 +62,7 @@ def test_words_of_the_callee_are_not_put_into_the_mouth_of_its_caller():
     made = with_release(420)
     not_ready(made)
     made.logs = [log(made.pods["orders"], *["ERROR price list is empty"] * 5, container="orders")]
-    assert "UTC, and Deployment/orders says: " in of_release(made.diagnose()).summary
+    assert "UTC, and Deployment/orders reports: " in of_release(made.diagnose()).summary
     assert "UTC: " in of_release(released("ERROR cannot read the answer of orders")).summary
 
 
@@ -137,7 +137,7 @@ def test_who_reads_no_logs_holds_both_possible_and_the_caller_first():
 def test_other_errors_of_his_are_quoted_and_nobody_is_restarted():
     diagnosis = unchanged("ERROR the ledger of today is closed")
     assert restarted(diagnosis) == []
-    assert "orders says: the ledger of today is closed" in diagnosis.hypotheses[0].summary
+    assert "orders reports: the ledger of today is closed" in diagnosis.hypotheses[0].summary
 
 
 @pytest.mark.parametrize("name", ["day-export-x7k2p", "day-export"])

@@ -60,20 +60,22 @@ class TestSettings:
         settings = (config_map("main", Corefile=".:53 {}"), config_map("more", ("terraform", 6000), extra="forward ."))
         top = crashing("[WARNING] No files matching import glob pattern", TWICE, settings=settings)
         assert top.cause is Cause.CRASH_LOOP
-        assert top.summary.startswith("ConfigMap more (extra), which terraform changed last, 4 days ago")
-        assert "probably therefore container web keeps exiting" in top.summary
+        assert top.summary.startswith("ConfigMap more (extra), last changed by terraform 4 days ago")
+        assert "probably as a result, container web keeps exiting" in top.summary
         assert TWICE in top.summary
-        assert "Correct or remove in ConfigMap more (extra)" in top.facts["remedy"]
+        assert "In ConfigMap more (extra)" in top.facts["remedy"]
 
     def test_a_file_that_the_program_names_goes_before_the_one_that_was_changed_last(self) -> None:
         settings = (config_map("main", **{"app.yaml": "a: b"}), config_map("more", ("terraform", 6000), extra="x"))
         top = crashing("app.yaml: yaml: line 3: mapping values are not allowed here", settings=settings)
-        assert top.summary.startswith("ConfigMap main (app.yaml) is not accepted; therefore"), top.summary
+        assert top.summary.startswith("ConfigMap main (app.yaml) is rejected by the application; as a result"), (
+            top.summary
+        )
 
     def test_a_file_is_known_by_the_folder_that_it_is_mounted_in(self) -> None:
         settings = (config_map("main", a="b", c="d"), config_map("more", ("terraform", 6000), extra="x"))
         top = crashing("/etc/main/sub/x.conf: syntax error near line 3", settings=settings)
-        assert top.summary.startswith("ConfigMap main is not accepted; therefore"), top.summary
+        assert top.summary.startswith("ConfigMap main is rejected by the application; as a result"), top.summary
 
     def test_a_file_that_nobody_changed_is_not_suspected_of_what_a_release_brought(self) -> None:
         def reading_it(*args: str) -> Object:
@@ -101,7 +103,7 @@ def test_what_an_edit_broke_is_told_by_the_program() -> None:
     top = crashing(missing, settings=(edited,), command=["/scripts/start.sh"])
     assert top.cause is Cause.CONFIGURATION_CHANGED
     assert "Windows line ends" in top.summary
-    assert top.facts["remedy"].startswith("Correct ConfigMap scripts, or take its change back. See which interpreter")
+    assert top.facts["remedy"].startswith("Fix ConfigMap scripts, or revert the change. See which interpreter")
 
 
 class TestDisks:
@@ -119,8 +121,8 @@ class TestDisks:
         found = self.full(name="blobs", hostPath={"path": "/srv/blobs"})
         top = found.hypotheses[0]
         assert top.cause is Cause.NODE_PRESSURE, told(found)
-        assert "Deployment/shop/cache keeps its files on the disk of node-a (/srv/blobs); probably" in top.summary
-        assert "Have Deployment/cache write less" in top.facts["remedy"]
+        assert "Deployment/shop/cache writes to the disk of node-a (/srv/blobs); probably" in top.summary
+        assert "Reduce what Deployment/cache writes" in top.facts["remedy"]
 
     @pytest.mark.parametrize(
         ("volume", "released"),
@@ -149,4 +151,4 @@ def test_a_dns_that_crashes_is_asked_why_before_anybody_is_told_that_it_does_not
     top = found.hypotheses[0]
     assert (top.cause, top.object and top.object.name) == (Cause.CRASH_LOOP, "dns"), told(found)
     assert TWICE in top.summary
-    assert "therefore 2 workloads cannot resolve db" in top.summary
+    assert "impact: 2 workloads cannot resolve db" in top.summary

@@ -45,14 +45,14 @@ def test_bodies_that_are_larger_than_the_ingress_allows_are_told(size: str, limi
     found = answers(*[refused(413)] * 40, size=size)
     top = found.diagnosis.hypotheses[0]
     assert (found.verdict, str(top.object)) == (Verdict.UNKNOWN, "Ingress/shop/shop")
-    assert "POST /upload are answered 413 (the body is larger than allowed" in top.summary
+    assert "POST /upload requests return 413 (the body is larger than allowed" in top.summary
     assert limit in top.summary
     assert refused(413) in top.evidence[0].value
 
 
 def test_any_refusal_counts_where_the_same_was_answered_before() -> None:
     found = answers(*[SERVED] * 20, *[refused(403)] * 20)
-    assert (found.verdict, "answered 403" in found.diagnosis.hypotheses[0].summary) == (Verdict.UNKNOWN, True)
+    assert (found.verdict, "return 403" in found.diagnosis.hypotheses[0].summary) == (Verdict.UNKNOWN, True)
 
 
 @pytest.mark.parametrize(

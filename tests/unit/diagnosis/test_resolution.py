@@ -261,7 +261,7 @@ def test_the_clusters_dns_that_may_not_read_services_is_why_programs_end() -> No
     made.logs.append(log(made.pods["orders"], lost, container="orders", previous=True))
     top = made.diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.RBAC_FORBIDDEN, "Deployment/shop/coredns")
-    assert "therefore Deployment/shop/orders cannot resolve db" in top.summary
+    assert "impact: Deployment/shop/orders cannot resolve db" in top.summary
 
 
 def test_a_line_break_at_the_end_of_a_name_is_told() -> None:

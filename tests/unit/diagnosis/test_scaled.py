@@ -44,4 +44,4 @@ def test_callers_that_are_well_do_not_miss_it():
 def test_a_job_that_was_started_beside_it_looks_like_planned_work():
     made = stopped()
     made.more.append({"apiVersion": "batch/v1", "kind": "Job", "metadata": meta("restore", age=60), "spec": {}})
-    assert top(made).facts["plannedWork"] == "Job/shop/restore was started lately"
+    assert top(made).facts["plannedWork"] == "Job/shop/restore was started recently"

@@ -41,7 +41,7 @@ def test_the_only_release_among_those_that_are_watched_is_named_first() -> None:
     top = found.hypotheses[0]
     assert (top.cause, top.object and top.object.name) == (Cause.APPLICATION_ERROR, "orders"), told(found)
     assert "too many series since its release 5 h ago" in top.summary
-    assert "therefore container prometheus was killed at its memory limit" in top.summary
+    assert "impact: container prometheus was killed at its memory limit" in top.summary
 
 
 @pytest.mark.parametrize("released", [("none",), ("web", "orders")], ids=["none", "two"])

@@ -29,7 +29,7 @@ def locked(*claims: str) -> Hypothesis:
 
 def test_who_shares_the_file_is_scaled_to_one() -> None:
     found = locked("data", "data")
-    assert "2 pods of it use claim data" in found.summary
+    assert "2 replicas share PVC data" in found.summary
     assert "kubectl scale Deployment/web -n shop --replicas=1" in found.facts["remedy"]
 
 

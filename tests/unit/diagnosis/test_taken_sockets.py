@@ -24,4 +24,4 @@ def test_a_time_is_no_port():
 def test_a_socket_in_a_scratch_folder_goes_with_the_pod():
     top = ending("listen unix /run/web/api.sock: bind: address already in use")
     assert top.cause is Cause.CRASH_LOOP
-    assert "a new one has an empty /run/web" in top.facts["remedy"]
+    assert "starts with an empty /run/web" in top.facts["remedy"]

@@ -49,7 +49,7 @@ def test_a_request_a_thousand_times_too_large_is_a_slip_and_one_that_is_merely_l
     owner = next(o for o in made.more if o["metadata"]["name"].startswith("orders-"))
     made.pods["orders"] = pending(owner, "new", f"0/2 nodes are available: 2 Insufficient {resource}.")
     top = first(made, {"requests": {resource: written}})
-    assert (f"Write {meant}" in top.facts["remedy"]) is bool(meant)
+    assert (f"from {written} to {meant}" in top.facts["remedy"]) is bool(meant)
 
 
 def test_a_request_that_lost_its_unit_with_the_newest_revision_is_a_slip_however_small() -> None:
@@ -62,4 +62,4 @@ def test_a_request_that_lost_its_unit_with_the_newest_revision_is_a_slip_however
     made.more = [o for o in made.more if not o["metadata"]["name"].startswith("orders-")]
     made.more += [owner, replica_set(orders, "5c9d8f7b66", replicas=0, ready=0, template=before)]
     made.pods["orders"] = pending(owner, "new", "0/2 nodes are available: 2 Insufficient cpu.")
-    assert "Write 20m instead of 20" in str(made.diagnose().hypotheses[0].facts)
+    assert "from 20 to 20m" in str(made.diagnose().hypotheses[0].facts)

@@ -43,7 +43,7 @@ def test_its_last_words_are_told(lines: tuple[str, ...], words: str) -> None:
 )
 def test_what_says_no_more_than_the_probe_is_left_out(code: int, line: str) -> None:
     found = unwell(code, line).diagnose()
-    assert "says: " not in found.hypotheses[0].summary, told(found)
+    assert "reports: " not in found.hypotheses[0].summary, told(found)
 
 
 @pytest.mark.parametrize("complains", [True, False])

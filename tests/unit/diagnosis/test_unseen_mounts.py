@@ -17,7 +17,7 @@ REPLICA = "till-5f6b8d7c9d-q7wzn"
 
 @pytest.mark.parametrize(("pod", "path"), [("books-1", "/books/7.seg"), (REPLICA, "/srv/data/7.seg")])
 def test_who_keeps_data_is_first_told_to_expand_his_claim(pod: str, path: str) -> None:
-    assert remedy(pod, f"write {path}: no space left on device").startswith("Most likely its volume is full")
+    assert remedy(pod, f"write {path}: no space left on device").startswith("The volume is probably full")
 
 
 @pytest.mark.parametrize(("pod", "path"), [("books-1", "/tmp/7.seg"), (REPLICA, "/srv/7.seg")])

@@ -260,7 +260,7 @@ class TestTheVerdict:
         told = json.loads(run("bundle", root, "-o", "json").stdout)
         assert [one["cause"] for one in told["suspicions"]] == ["ScaledToZero"]
         assert "Unknown" not in told["headline"]
-        assert "the other hypotheses are suspicions" in told["headline"]
+        assert "the other hypotheses have low confidence" in told["headline"]
         assert "Perhaps: ScaledToZero" in run("bundle", root).stdout
         for form, heading in (("wide", "Suspicions"), ("markdown", "### Suspicions")):
             shown = run("bundle", root, "-o", form).stdout
@@ -471,7 +471,7 @@ class TestALiveNamespace:
         rs = replica_set(WELL, "6d4b75cb6d", ready=2)
         done = run("-n", NS, cluster=FakeCluster(WELL, rs, pod(rs, "a", running()), pod(rs, "b", running()), node()))
         assert done.exit_code == 0
-        assert done.stdout.startswith("Healthy: the only workload is as it should be")
+        assert done.stdout.startswith("Healthy: the only workload is healthy")
 
     def test_an_empty_namespace_is_not_called_healthy(self) -> None:
         done = run("-n", NS, cluster=FakeCluster(node()))

@@ -49,7 +49,9 @@ def test_a_selector_is_compared_with_the_labels_that_are_nearly_right() -> None:
         value='{"app": "web"}',
     )
     words, _ = step(Cause.SERVICE_SELECTS_NOTHING, labels, selector="app=wbe")
-    assert words == "Make them equal: the selector is app=wbe; Deployment web has app=web."
+    assert (
+        words == "Make the Service selector match the pod labels: the selector is app=wbe; Deployment web has app=web."
+    )
 
 
 def test_what_others_wrote_is_one_word_of_a_command() -> None:

@@ -53,7 +53,7 @@ class TestWhoMendsIt:
     def test_is_its_owner_or_whoever_runs_the_cluster_or_the_store(self) -> None:
         node = TargetRef(api_version="v1", kind="Node", name="node-a")
         dns = WEB.model_copy(update={"namespace": "kube-system", "name": "coredns"})
-        assert mender(found(Cause.CRASH_LOOP), case()) == "whoever owns Deployment/shop/web"
+        assert mender(found(Cause.CRASH_LOOP), case()) == "the owner of Deployment/shop/web"
         assert mender(found(Cause.CPU_SATURATED, node), case()) == "the cluster administrators"
         assert mender(found(Cause.DNS_RESOLUTION_FAILURE, dns), case()) == "the cluster administrators"
         assert mender(found(Cause.DATABASE_READ_ONLY, dependency="db"), case()) == "the owners of db"

@@ -58,7 +58,7 @@ class TestAVariableThatTheProgramNames:
         secret = {"apiVersion": "v1", "kind": "Secret", "namespace": "shop", "name": "mail"}
         assert first["toChange"] == {"object": secret, "key": "relay", "readAs": "SMTP_RELAY"}
         assert first["object"]["kind"] == "Deployment"
-        assert first["do"].startswith("It stands in Secret mail, key relay (read as SMTP_RELAY). ")
+        assert first["do"].startswith("The setting is in Secret mail, key relay (read as SMTP_RELAY). ")
         console = Console(width=200, record=True)
         console.print(page(report))
         assert "Change: Secret/shop/mail, key relay" in console.export_text()
