@@ -85,7 +85,8 @@ def known() -> Iterator[tuple[str, str]]:
     """What the rules say of errors: what is wrong, and what people can do about it."""
     for file in Path(str(known_errors.__file__)).parent.glob("*.toml"):
         for entry in tomllib.loads(file.read_text(encoding="utf-8")).values():
-            wrong, colon, remedy = entry.get("remedy", "").replace("{it}", "web-1").partition(": ")
+            advice = " ".join(entry[field] for field in ("explanation", "remedy") if field in entry)
+            wrong, colon, remedy = advice.replace("{it}", "web-1").partition(": ")
             if colon and remedy.partition(" ")[0] in ("set", "give", "raise", "add", "restart", "delete", "mount"):
                 yield f"{wrong}.", f"{wrong}: {remedy}"
 
