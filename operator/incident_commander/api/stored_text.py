@@ -12,6 +12,12 @@ from incident_commander.api.statement import RejectedPlan
 ATTEMPTS_FAILED = "attempts failed or were undone"
 """Marks an automatic trip in the breaker ConfigMap's reason. The names of the Incidents follow it."""
 
+NO_PROMETHEUS = "no Prometheus is configured"
+"""The reason in ``status.gaps``, a list of strings, for metrics that were never queried."""
+
+COMMAND_SEPARATOR = ": kubectl "
+"""Separates advice from its command in signed facts, which hold only text."""
+
 _REJECTED_PLAN = re.compile(r"([a-z0-9.-]{1,253}): ([A-Z]\w{1,255}) \((.*?)(?:\); (?=[a-z0-9.-]+: [A-Z]\w+ \()|\)?$)")
 
 

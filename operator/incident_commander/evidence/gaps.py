@@ -6,6 +6,9 @@ from collections.abc import Sequence
 
 from incident_commander.evidence.lines import clean_line
 
+NOT_IN_BUNDLE = "not in the bundle"
+CAPTURE_PREFIX = "when it was captured: "
+"""Starts a gap that a bundle recorded at capture time."""
 _MAX_NAMES, _MAX_SHORT_NAMES = 100, 12
 """Names listed in a full and in a shortened gap message."""
 

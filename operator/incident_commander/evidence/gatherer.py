@@ -11,11 +11,12 @@ from incident_commander.api import kinds
 from incident_commander.api.incident import Alert
 from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
+from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.errors import NotFound, NotRecorded, Throttled, Unavailable
 from incident_commander.evidence import entrances, fields
 from incident_commander.evidence.bookkeeping import is_own
 from incident_commander.evidence.evidence import Evidence, Log, Measured, Note
-from incident_commander.evidence.gaps import Gaps
+from incident_commander.evidence.gaps import NOT_IN_BUNDLE, Gaps
 from incident_commander.evidence.lines import clean_line, clean_lines
 from incident_commander.evidence.listing import SYSTEM, Listing, fewest_first, listings, of_nodes
 from incident_commander.evidence.log_places import called_by, worth_reading
@@ -327,7 +328,7 @@ class _Gathering:
     async def read_metrics(self, alert_labels: Sequence[Mapping[str, str]], surroundings: bool) -> None:
         """Query the series for diagnosis and prediction. Recordings already include namespace and node series."""
         if self._metrics is None:
-            self._gaps.add("not in the bundle" if self._recorded else "no Prometheus is configured", "metrics")
+            self._gaps.add(NOT_IN_BUNDLE if self._recorded else NO_PROMETHEUS, "metrics")
             return
         claims = bool(self._objects.get(kinds.PERSISTENT_VOLUME_CLAIM.resource))
         live_namespace = self._namespace if not self._recorded else None

@@ -27,6 +27,8 @@ from incident_commander.evidence.series.samples import Array, median, quantiles
 from incident_commander.intake.severity import severity_of
 from incident_commander.ports import Series
 
+DETAIL_SEPARATOR = ", 90th percentile"
+"""Starts the part of a metric citation that short reports omit."""
 _COUNTERS = ("_total", "_count", "_sum")
 """Suffixes of counters, which are analysed as per-second rates."""
 _MIN_BEFORE = 3
@@ -196,7 +198,7 @@ def _measure_movement(reading: Reading, onset: float | None) -> Movement | None:
 
     def cite() -> Citation:
         before = f"; earlier samples are from replaced pod {reading.replaced}" if reading.replaced else ""
-        shown = f"{description}, 90th percentile since {peak / factor:.4g} {inline(points, at=cut)}{before}"
+        shown = f"{description}{DETAIL_SEPARATOR} since {peak / factor:.4g} {inline(points, at=cut)}{before}"
         return citing.of_series(reading.name, reading.source, shown)
 
     return Movement(

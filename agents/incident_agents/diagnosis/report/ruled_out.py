@@ -16,6 +16,7 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence.evidence import Evidence
 
+METRICS_PREFIX = "metrics of "
 _TARGET_ONLY_ANALYSERS = frozenset({"gone"})
 
 
@@ -113,8 +114,8 @@ def _describe_missing_metrics(evidence: Evidence, needs: Needs) -> str:
     """Describe the missing metrics: ``metrics`` if there are none at all, otherwise the missing type."""
     if not evidence.series and not any(m.series for m in evidence.metrics.values()):
         return "metrics"
-    return (
-        f"metrics of {' or '.join(_MEASURE_LABELS.get(m.value, m.value.lower()) for m in needs.measures) or 'volumes'}"
+    return METRICS_PREFIX + (
+        " or ".join(_MEASURE_LABELS.get(m.value, m.value.lower()) for m in needs.measures) or "volumes"
     )
 
 

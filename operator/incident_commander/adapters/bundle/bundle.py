@@ -43,6 +43,7 @@ from incident_commander.api.kinds import Kind
 from incident_commander.api.meta import TargetRef
 from incident_commander.errors import BundleError, LogsUnavailable
 from incident_commander.evidence import fields
+from incident_commander.evidence.gaps import CAPTURE_PREFIX
 from incident_commander.evidence.versions import from_json
 from incident_commander.ports import LogPlace, Object, Series, Version
 
@@ -285,7 +286,7 @@ class Bundle:
             if p.endswith(SUFFIXES) and p not in (MANIFEST, ALERTS, CHANGES)
         ]
         self._findings += [f"{path}: not read; objects are read from the folder {OBJECTS}/" for path in misplaced]
-        prefix = "when it was captured: " if self.implied is None else ""
+        prefix = CAPTURE_PREFIX if self.implied is None else ""
         gaps = [f"{prefix}{gap}" for gap in fields.words(self._manifest, "gaps")]
         return [*gaps, *self._findings, *self._folder.refused]
 

@@ -11,6 +11,7 @@ from incident_commander.adapters.bundle.read_only import ReadOnly
 from incident_commander.api.kinds import Kind
 from incident_commander.errors import Invalid, LogsUnavailable, NotFound, NotRecorded
 from incident_commander.evidence import fields as read
+from incident_commander.evidence.gaps import NOT_IN_BUNDLE
 from incident_commander.evidence.selectors import matches_fields, matches_labels, parse_fields, parse_labels
 from incident_commander.ports import LogPlace, Object
 
@@ -49,7 +50,7 @@ class BundleCluster(ReadOnly):
 
     def _load_objects(self, kind: Kind) -> Objects:
         if not self._bundle.asked(kind):
-            raise NotRecorded("not in the bundle")
+            raise NotRecorded(NOT_IN_BUNDLE)
         try:
             objects = self._bundle.objects(kind)
         except Broken as error:

@@ -10,7 +10,9 @@ from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
+from incident_agents.diagnosis.metrics.movements import DETAIL_SEPARATOR
 from incident_agents.diagnosis.report.report import Report
+from incident_agents.diagnosis.report.ruled_out import METRICS_PREFIX
 from incident_agents.diagnosis.verdict import Verdict
 from incident_commander.api.statement import Citation, CitationKind, Hypothesis
 from incident_commander.cli.diagnose.asked import NOT_PASTED
@@ -18,7 +20,7 @@ from incident_commander.cli.diagnose.sections import Line, name, sections, time_
 from incident_commander.cli.diagnose.words import VERDICTS, consequences
 from incident_commander.cli.render.text import moment, safe, styled
 from incident_commander.evidence.changes import Change
-from incident_commander.evidence.gaps import listed, shortened
+from incident_commander.evidence.gaps import CAPTURE_PREFIX, listed, shortened
 from incident_commander.evidence.logs.gist import gist
 from incident_commander.history.words.citations import where
 
@@ -130,7 +132,7 @@ def _evidence(report: Report) -> Iterator[Text]:
         distinct.setdefault(one.ref if one.kind is CitationKind.LOG else one.value, one)
     for one in [*distinct.values()][:_CITED]:
         place = _near(_LABELS.sub(r" of \1", _STATUS.sub("", where(one))), report)
-        value = gist(one.value) if one.kind is CitationKind.LOG else one.value.partition(", 90th percentile")[0]
+        value = gist(one.value) if one.kind is CitationKind.LOG else one.value.partition(DETAIL_SEPARATOR)[0]
         quoted = len(value) > _QUOTED // 3 and value[:_QUOTED] in told
         yield styled(place, "dim") if quoted else _said(place, value)
     if report.roots and (change := _last_change(report)) is not None:
@@ -173,10 +175,10 @@ def _rest(report: Report) -> Iterator[RenderableType]:
     told = "; ".join(
         f"{listed(names, _OTHERS)}{f' ({reason})' if reason else ''}" for reason, names in by_reason.items()
     )
-    could = f" Not read, and could change the answer: {told.replace(', metrics of ', ', ')}." if told else ""
+    could = f" Not read, and could change the answer: {told.replace(', ' + METRICS_PREFIX, ', ')}." if told else ""
     yield styled(f"-o wide shows the rest.{could}", "dim")
 
 
 def _reasons(gap: str) -> Iterator[tuple[str, str]]:
-    names, colon, reason = gap.removeprefix("when it was captured: ").partition(": ")
+    names, colon, reason = gap.removeprefix(CAPTURE_PREFIX).partition(": ")
     yield from ((name.split(".", 1)[0], reason) for name in names.split(", ") if colon)

@@ -33,6 +33,7 @@ from incident_commander.cli.work.session import Desk, console, fail
 from incident_commander.cli.work.targets import parse_target
 from incident_commander.errors import BundleError, IncidentCommanderError
 from incident_commander.evidence.evidence import target_of
+from incident_commander.evidence.gaps import NOT_IN_BUNDLE
 from incident_commander.evidence.gatherer import gather
 from incident_commander.evidence.graph import graph
 from incident_commander.evidence.scope import ASKED_LIMITS
@@ -54,7 +55,7 @@ def diagnose_bundle(
     evidence = read_evidence(bundle, target=target, namespace=namespace)
     evidence = replace(evidence, alerts=evidence.alerts or tuple(alerts))
     if bundle.implied is not None:
-        gaps = [gap.replace("not in the bundle", NOT_PASTED) for gap in evidence.gaps]
+        gaps = [gap.replace(NOT_IN_BUNDLE, NOT_PASTED) for gap in evidence.gaps]
         evidence = replace(evidence, gaps=gaps, pasted=True)
     workup = work_up(evidence, None, evidence.captured_at)
     return replace(workup, diagnosis=as_told(workup.diagnosis, bundle))
@@ -138,7 +139,7 @@ async def diagnose_live(desk: Desk, target: str | None, addresses: Addresses, fo
         desk.trying(f"diagnose {target}")
         kind, name = parse_target(target, desk.tried)
         place = desk.namespace if kind.namespaced else None
-        desk.trying(f"read {kind.kind} {name}" + (f" in namespace {place}" if place else ""))
+        desk.trying(f"read {kind.kind} {name}" + (f" in namespace {place}" if place else ""), place)
         found = await desk.cluster.get(kind, place, name)
         ref = target_of(kind.body(**found))
     desk.trying(f"diagnose {target or f'namespace {desk.namespace}'}")

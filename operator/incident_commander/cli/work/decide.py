@@ -96,7 +96,7 @@ def explain_refusals(desk: Desk, incident: Incident) -> Iterator[None]:
 
 async def record_decision(desk: Desk, incident: Incident, request: DecisionRequest) -> SpecChange:
     """Write a decision with the credentials of the kubeconfig."""
-    desk.trying(f"{request.action.lower()} Incident {incident.key}")
+    desk.trying(f"{request.action.lower()} Incident {incident.key}", incident.metadata.namespace)
     with explain_refusals(desk, incident):
         return await submit_decision(
             desk.cluster, incident, request, field_manager=FIELD_MANAGER, now=desk.now, sleep=asyncio.sleep

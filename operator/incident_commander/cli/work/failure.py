@@ -14,10 +14,6 @@ from incident_commander.cli.render.text import folded, safe_lines
 
 INSTALL = "install the chart: `kubectl get crd incidents.incidentcommander.io` shows whether its resources are there"
 _NOT_FOUND = re.compile(r'(?P<resource>[a-z0-9.-]+) "(?P<name>[^"]+)" not found')
-_PLACE = re.compile(r"(?:in namespace (?=[a-z0-9-]+$)|\b[A-Z]\w+[ /](?=[a-z0-9-]+/))(?P<namespace>[a-z0-9-]+)")
-"""Of ``Incident shop/web`` or ``Deployment web in namespace shop``, as commands say what they try."""
-
-
 _LABEL = len("error: ")
 
 
@@ -56,14 +52,16 @@ class CommandError(errors.IncidentCommanderError):
                 console.print(Text.assemble((f"{head:{_LABEL}}", style), line), soft_wrap=True)
 
 
-def explain(error: errors.IncidentCommanderError, tried: str, program: str) -> CommandError:
+def explain(
+    error: errors.IncidentCommanderError, tried: str, program: str, namespace: str | None = None
+) -> CommandError:
     """The same error for people, with advice that fits."""
     found = str(error) or type(error).__name__
     match error:
         case CommandError():
             return error
         case errors.NotFound():
-            return CommandError(tried, found, _for_missing(found, tried, program), ExitCode.NOT_FOUND)
+            return CommandError(tried, found, _for_missing(found, namespace, program), ExitCode.NOT_FOUND)
         case errors.Forbidden():
             return CommandError(
                 tried,
@@ -90,14 +88,14 @@ def explain(error: errors.IncidentCommanderError, tried: str, program: str) -> C
             return CommandError(tried, found, f"see `{program} --help`", ExitCode.NO)
 
 
-def _for_missing(found: str, tried: str, program: str) -> str:
+def _for_missing(found: str, namespace: str | None, program: str) -> str:
     """Which kind was missing, and where to look for it: the API server says RESOURCE "NAME" not found."""
     named = _NOT_FOUND.search(found)
     if named is None:
         return INSTALL
-    resource, place = named["resource"], _PLACE.search(tried)
+    resource = named["resource"]
     if resource == kinds.INCIDENT.resource:
-        where = f"only namespace {place['namespace']} was looked in; " if place else ""
+        where = f"only namespace {namespace} was looked in; " if namespace else ""
         return f"{where}`{program} list -A` shows the Incidents of all, and -n names another"
-    flag = f" -n {place['namespace']}" if place else " -A"
+    flag = f" -n {namespace}" if namespace else " -A"
     return f"`kubectl get {resource}{flag}` shows what there is; -n names another namespace"

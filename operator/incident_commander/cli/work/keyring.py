@@ -202,7 +202,7 @@ async def publish(desk: Desk, agent: Agent, keys: Sequence[PublicKey]) -> None:
 async def store(desk: Desk, name: str, key: SigningKey, *, exists: bool, dry_run: bool = False) -> None:
     """Put the private key where only its agent finds it; ``dry_run``: ask the API server whether that would do."""
     secret = secret_of(name)
-    desk.trying(f"write Secret {desk.namespace}/{secret}{'; nothing was changed' if dry_run else ''}")
+    desk.trying(f"write Secret {desk.namespace}/{secret}{'; nothing was changed' if dry_run else ''}", desk.namespace)
     data = {f"{name}.pem": base64.b64encode(key.to_pem()).decode()}
     if exists:
         await desk.merge(kinds.SECRET, desk.namespace, secret, {"data": data}, FIELD_MANAGER, dry_run=dry_run)

@@ -85,6 +85,7 @@ class Desk:
         self.program = session.program
         self.out = console()
         self.tried = "start"
+        self.tried_namespace: str | None = None
 
     @property
     def cluster(self) -> Cluster:
@@ -93,9 +94,9 @@ class Desk:
             raise RuntimeError(f"cannot {self.tried}: this command was started without a cluster")
         return self._connection.cluster
 
-    def trying(self, what: str) -> None:
+    def trying(self, what: str, namespace: str | None = None) -> None:
         """Say what comes next, in words that follow "cannot", for the error that may come of it."""
-        self.tried = what
+        self.tried, self.tried_namespace = what, namespace
 
     def no(self, found: str, advice: str) -> CommandError:
         """The answer is no."""
@@ -111,7 +112,7 @@ class Desk:
 
     async def incident(self, name: str) -> tuple[Object, Incident]:
         """An Incident as stored, and read."""
-        self.trying(f"read Incident {self.namespace}/{name}")
+        self.trying(f"read Incident {self.namespace}/{name}", self.namespace)
         stored = await self.cluster.get(kinds.INCIDENT, self.namespace, name)
         return stored, read_as(Incident, stored, self.tried)
 
@@ -176,9 +177,9 @@ def session_of(context: typer.Context) -> Session:
     return Session(program=context.find_root().info_name or "incident-commander")
 
 
-def fail(error: IncidentCommanderError, tried: str, program: str) -> ExitCode:
+def fail(error: IncidentCommanderError, tried: str, program: str, namespace: str | None = None) -> ExitCode:
     """Print an error for people on standard error."""
-    explained = explain(error, tried, program)
+    explained = explain(error, tried, program, namespace)
     explained.show(console(stderr=True))
     return explained.code
 
@@ -249,7 +250,7 @@ async def _carry_out(session: Session, where: Where, work: Callable[[Desk], Awai
     try:
         return await work(desk) or ExitCode.DONE
     except IncidentCommanderError as error:
-        return fail(error, desk.tried, session.program)
+        return fail(error, desk.tried, session.program, desk.tried_namespace)
     finally:
         if connection is not None:
             await connection.close()

@@ -132,7 +132,7 @@ async def _restore_proposal(desk: Desk, plan: Plan) -> Plan:
     """Read the withheld values with the user's permissions: a patch for a repository needs them spelled out."""
     steps = []
     for step in plan.steps:
-        desk.trying(f"read the proposed values from {step.target} and its revisions")
+        desk.trying(f"read the proposed values from {step.target} and its revisions", step.target.namespace)
         try:
             steps.append(await restore_step(desk.cluster, step) if step.action is ActionName.GITOPS_PROPOSAL else step)
         except Refusal as refusal:

@@ -24,13 +24,16 @@ async def trigger(desk: Desk, target: str, *, reason: str, severity: Severity, o
     desk.trying(f"open an Incident for {target}")
     kind, name = parse_target(target, desk.tried)
     namespace = desk.namespace if kind.namespaced else operator_namespace
-    desk.trying(f"read {kind.kind} {name}" + (f" in namespace {namespace}" if kind.namespaced else ""))
-    found = await desk.cluster.get(kind, namespace if kind.namespaced else None, name)
+    target_namespace = namespace if kind.namespaced else None
+    desk.trying(
+        f"read {kind.kind} {name}" + (f" in namespace {namespace}" if kind.namespaced else ""), target_namespace
+    )
+    found = await desk.cluster.get(kind, target_namespace, name)
     meta = found.get("metadata") or {}
     ref = TargetRef(
         api_version=kind.api_version,
         kind=kind.kind,
-        namespace=namespace if kind.namespaced else None,
+        namespace=target_namespace,
         name=name,
         uid=meta.get("uid"),
     )

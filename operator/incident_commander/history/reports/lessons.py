@@ -9,6 +9,7 @@ from incident_commander.api.incident import Attempt, CheckResult, Incident, Outc
 from incident_commander.api.plan import ActionName, Verb
 from incident_commander.api.policy import Mode
 from incident_commander.api.reasons import Reason
+from incident_commander.api.stored_text import NO_PROMETHEUS
 from incident_commander.evidence import fields
 from incident_commander.history.reports.document import Line
 from incident_commander.history.reports.surroundings import Surroundings
@@ -19,7 +20,7 @@ from incident_commander.history.words.text import span
 from incident_commander.ports import Object
 
 _SERVING = frozenset({"Deployment", "StatefulSet", "DaemonSet"})
-_FIXABLE_GAP_MARKERS = ("Forbidden", "no Prometheus is configured")
+_FIXABLE_GAP_MARKERS = ("Forbidden", NO_PROMETHEUS)
 """Markers of the evidence gaps that an administrator can fix."""
 _LONG_WAIT = timedelta(minutes=5)
 
