@@ -22,6 +22,7 @@ from incident_commander.cli.render.text import styled
 from incident_commander.evidence.series.plotting import plot
 from incident_commander.history.words.plans import undo_rows
 from incident_commander.history.words.text import moment, when
+from incident_commander.views.plan import build_step_view
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,7 +85,9 @@ def votes_view(consensus: Consensus) -> RenderableType:
 def step_diff(number: int, step: Step) -> RenderableType:
     """Render the changes of one step."""
     undo = "can be undone" if step.undo.possible else f"cannot be undone: {step.undo.reason}"
-    return Group(styled(f"{number}. {step.action} {step.target}  {undo}"), styled(step.summary), *_writes(step))
+    return Group(
+        styled(f"{number}. {step.action} {step.target}  {undo}"), styled(step.summary), *_writes(build_step_view(step))
+    )
 
 
 def undo_diff(attempt: Attempt) -> RenderableType:

@@ -56,7 +56,7 @@ def build_plan_view(plan: Plan) -> PlanView:
         runbook=plan.runbook,
         cause=plan.cause,
         risk=plan.risk,
-        steps=[_build_step_view(step) for step in plan.steps],
+        steps=[build_step_view(step) for step in plan.steps],
         blast_radius=describe_blast_radius(plan),
         approval_reason=plan.approval_reason or "",
         proposal_only=plan.proposal_only,
@@ -67,7 +67,8 @@ def build_plan_view(plan: Plan) -> PlanView:
     return redact(view)
 
 
-def _build_step_view(step: Step) -> StepView:
+def build_step_view(step: Step) -> StepView:
+    """Build the view of a step. Only ``build_plan_view`` redacts credentials."""
     return StepView(
         action=step.action,
         verb=step.verb,
