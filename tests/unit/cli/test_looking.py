@@ -39,7 +39,7 @@ class TestList:
 
     def test_says_what_it_is_about_and_how_it_stands(self) -> None:
         ran = Stage.of(incident()).run("list")
-        for part in ("web-crash", "Critical", "AwaitingApproval", "Deployment/web", "RollbackRollout", "6/6", "1m"):
+        for part in ("web-crash", "Critical", "AwaitingApproval", "Deployment/web", "RollbackRollout", "1m"):
             assert part in ran.out
         assert ran.code == 0
 
@@ -172,7 +172,8 @@ class TestShow:
 
     def test_votes_about_an_earlier_plan_are_not_passed_off_as_votes_on_this_one(self) -> None:
         stage = Stage.of(incident(of=plan("web:0")))
-        assert "4 needed; all of them on an earlier plan" in words(stage.run("show", "web-crash").out)
+        assert "4 needed; cast on an earlier plan" in words(stage.run("show", "web-crash", "-o", "wide").out)
+        assert "4 needed" not in words(stage.run("show", "web-crash").out)
         assert f"Round 1, plan {PLAN.digest[:19]}" in words(stage.run("show", "web-crash", "-o", "wide").out)
 
     def test_an_incident_that_has_only_just_come_is_a_page_too(self) -> None:

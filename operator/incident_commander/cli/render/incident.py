@@ -170,9 +170,6 @@ def _rows(incident: Incident, now: datetime, effects: Sequence[Incident]) -> Ite
         yield from _plan(status.plan, status.execution)
     if (undo := spec.undo) is not None and undo.reason not in status.message:
         yield "Undo", f"asked for by {undo.requester}: {undo.reason}"
-    if (votes := build_votes_view(incident)) is not None:
-        of_this = status.plan is None or status.plan.digest == votes.plan_digest
-        yield "Votes", votes.summary + ("" if of_this else "; all of them on an earlier plan")
     if status.phase in _BEFORE_THE_END:
         yield from _progress(incident)
     if status.cascade is not None:
@@ -223,6 +220,9 @@ def _more(incident: Incident) -> Iterator[Row]:
     status, reported = incident.status, incident.spec.description
     if reported:
         yield "Reported", reported.split("\n", 1)[0]
+    if (votes := build_votes_view(incident)) is not None:
+        is_current = status.plan is None or status.plan.digest == votes.plan_digest
+        yield "Votes", votes.summary + ("" if is_current else "; cast on an earlier plan")
     for index, plan in enumerate(list_rejected_plans(incident)):
         yield "" if index else "Not proposed", f"{plan.runbook}: {plan.reason} ({plan.message})"
     if status.story and not status.phase.terminal:

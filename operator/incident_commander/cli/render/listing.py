@@ -86,7 +86,6 @@ def _summary(incident: Incident) -> str:
         f"taken over by {row.claimed_by}" if row.claimed_by else "",
         row.cause or (f"effect of {row.root_incident}" if row.root_incident else ""),
         row.action,
-        f"{row.votes} votes" if row.votes else "",
     ]
     return "  ".join(part for part in parts if part)
 

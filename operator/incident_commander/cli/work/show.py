@@ -33,7 +33,7 @@ from incident_commander.history.words.story import opened_at, story
 from incident_commander.ports import Object, Recalled, Similar
 from incident_commander.ports.cluster import pages
 
-_LISTED = frozenset({"phase", "outcome", "target", "cause", "action", "votes", "cascade"})
+_LISTED = frozenset({"phase", "outcome", "target", "cause", "action", "cascade"})
 
 
 async def list_incidents(desk: Desk, output: Output) -> None:
