@@ -7,7 +7,7 @@ from incident_commander.api.meta import Model, Timestamp
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.statement import Severity
 from incident_commander.history.audience import redact_for_audience
-from incident_commander.history.reports.verdicts import verdict
+from incident_commander.history.reports.verdicts import over_at, verdict
 from incident_commander.history.words.story import opened_at
 
 
@@ -35,12 +35,17 @@ class IncidentSummary(Model):
     finished_at: Timestamp | None
     approve_by: Timestamp | None
     """The approval deadline, while a plan awaits approval."""
+    needs_attention: bool = False
+    """Whether the Incident awaits approval, or was escalated and the problem persists."""
+    is_open: bool = False
+    """Whether the Incident is in progress or needs attention."""
 
 
 def build_summary(incident: Incident) -> IncidentSummary:
     """Build the redacted summary of an Incident."""
     meta, spec, status = incident.metadata, incident.spec, incident.status
     text, tone = verdict(incident)
+    is_unresolved = status.phase is Phase.ESCALATED and over_at(incident) is None
     summary = IncidentSummary(
         namespace=meta.namespace or "",
         name=meta.name,
@@ -61,6 +66,8 @@ def build_summary(incident: Incident) -> IncidentSummary:
         opened_at=opened_at(incident),
         finished_at=status.finished_at,
         approve_by=status.approval.expires_at if status.approval and status.phase is Phase.AWAITING_APPROVAL else None,
+        needs_attention=is_unresolved or status.phase is Phase.AWAITING_APPROVAL,
+        is_open=is_unresolved or not status.phase.terminal,
     )
     # Clients address the Incident by these fields, so redaction must not alter them.
     identity = summary.model_dump(include={"namespace", "name", "uid"})

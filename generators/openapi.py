@@ -1,0 +1,19 @@
+"""Generate console/openapi.json from the REST API's routes and models."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+from incident_commander.gateway.rest.app import create_api
+from incident_commander.gateway.rest.openapi import build_openapi
+
+PATH = Path(__file__).parents[1] / "console" / "openapi.json"
+
+
+def render_openapi() -> str:
+    return json.dumps(build_openapi(create_api()), indent=2) + "\n"
+
+
+if __name__ == "__main__":
+    PATH.write_text(render_openapi(), encoding="utf-8")

@@ -1,0 +1,40 @@
+"""The console's ASGI application."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from fastapi import APIRouter, Depends, FastAPI
+from fastapi.exceptions import RequestValidationError
+from starlette.exceptions import HTTPException
+from starlette.requests import Request
+from starlette.responses import Response
+
+from incident_commander.errors import IncidentCommanderError
+from incident_commander.gateway.rest.backend import Backend
+from incident_commander.gateway.rest.dependencies import authenticate
+from incident_commander.gateway.rest.problems import build_problem_response
+from incident_commander.gateway.rest.routes import decisions, demo, incidents, installation
+
+
+def create_api(routers: Sequence[APIRouter] = ()) -> FastAPI:
+    """Create the API routes without a backend. The additional ``routers`` authenticate their own requests."""
+    app = FastAPI(openapi_url=None, redirect_slashes=False, generate_unique_id_function=lambda route: route.name)
+    for router in (incidents.router, decisions.router, installation.router, demo.router):
+        app.include_router(router, prefix="/api/v1", dependencies=[Depends(authenticate)])
+    for router in routers:
+        app.include_router(router)
+    return app
+
+
+def create_app(backend: Backend, routers: Sequence[APIRouter] = ()) -> FastAPI:
+    """Create the console: the API, its documentation and the pages."""
+    app = create_api(routers)
+    app.state.backend = backend
+    for error_type in (IncidentCommanderError, RequestValidationError, HTTPException):
+        app.add_exception_handler(error_type, _handle_error)
+    return app
+
+
+async def _handle_error(_: Request, error: Exception) -> Response:
+    return build_problem_response(error)

@@ -1,0 +1,71 @@
+"""Request and response bodies of the demo controls and recordings."""
+
+from __future__ import annotations
+
+from typing import Annotated, Literal
+
+from pydantic import Field
+
+from incident_commander.api.meta import Timestamp
+from incident_commander.gateway.rest.models import Input
+from incident_commander.views.base import View
+from incident_commander.views.detail import IncidentDetail
+from incident_commander.views.evidence import EvidenceView
+from incident_commander.views.playback import PlaybackView
+from incident_commander.views.reasoning import ReasoningView
+from incident_commander.views.signatures import VoteAudit
+
+
+class DemoScenario(View):
+    """An outage that the demo can simulate."""
+
+    name: str
+    title: str
+    description: str
+    state: Literal["idle", "running", "finished"]
+    incidents: list[str]
+    """Namespace/name of the Incidents that it opened."""
+
+
+class DemoState(View):
+    """The state of the simulation."""
+
+    paused: bool
+    speed: float
+    """Simulated seconds per real second."""
+    now: Timestamp
+    scenarios: list[DemoScenario]
+
+
+class DemoClockBody(Input):
+    """A change to the simulation's clock. Omitted fields keep their values."""
+
+    paused: bool | None = None
+    speed: Annotated[float, Field(ge=1, le=120)] | None = None
+
+
+class RecordingInfo(View):
+    """A recorded Incident that ships with the console."""
+
+    name: str
+    title: str
+    description: str
+    source: str
+    """Where it was recorded, for example on the simulator."""
+
+
+class RecordingList(View):
+    """All shipped recordings."""
+
+    items: list[RecordingInfo]
+
+
+class Recording(View):
+    """The views of a recorded Incident."""
+
+    info: RecordingInfo
+    incident: IncidentDetail
+    evidence: EvidenceView
+    votes: VoteAudit
+    reasoning: ReasoningView
+    playback: PlaybackView

@@ -1,0 +1,87 @@
+"""Routes that read Incidents."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from fastapi import APIRouter, Query, Response
+
+from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, IncidentDep, ReaderDep
+from incident_commander.gateway.rest.listing import build_page
+from incident_commander.gateway.rest.models import (
+    IncidentList,
+    IncidentQuery,
+    IncidentResponse,
+    ReportFormat,
+    TimelineResponse,
+)
+from incident_commander.views.evidence import ChangeList, EvidenceView, SimilarList
+from incident_commander.views.playback import PlaybackView
+from incident_commander.views.reasoning import ReasoningView
+from incident_commander.views.signatures import VoteAudit
+
+router = APIRouter(tags=["Incidents"])
+
+
+@router.get("/incidents")
+async def list_incidents(
+    query: Annotated[IncidentQuery, Query()], backend: BackendDep, caller: CallerDep
+) -> IncidentList:
+    """List the Incidents of the namespaces that the caller may list, newest first."""
+    return build_page(await backend.index.list_visible(caller), query)
+
+
+@router.get("/incidents/{namespace}/{name}")
+async def get_incident(incident: IncidentDep, backend: BackendDep, caller: CallerDep) -> IncidentResponse:
+    """Return an Incident and the decisions available to the caller."""
+    raise NotImplementedError
+
+
+@router.get("/incidents/{namespace}/{name}/timeline")
+async def get_timeline(incident: IncidentDep) -> TimelineResponse:
+    """Return the timeline, including alert transitions."""
+    raise NotImplementedError
+
+
+@router.get("/incidents/{namespace}/{name}/evidence")
+async def get_evidence(incident: IncidentDep, reader: ReaderDep) -> EvidenceView:
+    """Return the cited facts and log lines, and plots of queries that the server selects."""
+    return await reader.read_evidence(incident)
+
+
+@router.get("/incidents/{namespace}/{name}/votes")
+async def get_votes(incident: IncidentDep, reader: ReaderDep) -> VoteAudit:
+    """Return the signed votes, the public keys and the result of the certificate check."""
+    return await reader.read_votes(incident)
+
+
+@router.get("/incidents/{namespace}/{name}/changes")
+async def get_changes(incident: IncidentDep, reader: ReaderDep) -> ChangeList:
+    """Return the changes that preceded the Incident."""
+    return await reader.read_changes(incident)
+
+
+@router.get("/incidents/{namespace}/{name}/similar")
+async def get_similar(incident: IncidentDep, reader: ReaderDep) -> SimilarList:
+    """Return similar past Incidents of the same namespace."""
+    return await reader.read_similar(incident)
+
+
+@router.get("/incidents/{namespace}/{name}/reasoning")
+async def get_reasoning(incident: IncidentDep) -> ReasoningView:
+    """Return each agent's reasoning, the decision tree, the source of each sentence and the model cost."""
+    raise NotImplementedError
+
+
+@router.get("/incidents/{namespace}/{name}/playback")
+async def get_playback(incident: IncidentDep) -> PlaybackView:
+    """Return the Incident's history as frames."""
+    raise NotImplementedError
+
+
+@router.get("/incidents/{namespace}/{name}/report")
+async def download_report(
+    incident: IncidentDep, reader: ReaderDep, file_format: Annotated[ReportFormat, Query(alias="format")] = "html"
+) -> Response:
+    """Download the post-incident report."""
+    raise NotImplementedError
