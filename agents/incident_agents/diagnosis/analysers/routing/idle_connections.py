@@ -49,7 +49,7 @@ _SERVERS = (
         re.compile(r"(?:^|[/ ])node(?:js)?(?:[: ]|$)|NODE_(?:ENV|OPTIONS|VERSION)|\bnpm\b|\bnext start\b"),
         Remedy(
             "Set server.keepAliveTimeout of {workload} to 65 s (65000), above the {front} s of the "
-            "load balancer, and headersTimeout above that.",
+            "{frontend}, and headersTimeout above that.",
             target="{workload}",
         ),
     ),
@@ -59,7 +59,7 @@ _SERVERS = (
         2,
         re.compile(r"gunicorn"),
         Remedy(
-            "Start Gunicorn in {workload} with --keep-alive 65, above the {front} s of the load balancer.",
+            "Start Gunicorn in {workload} with --keep-alive 65, above the {front} s of the {frontend}.",
             target="{workload}",
         ),
     ),
@@ -69,7 +69,7 @@ _SERVERS = (
         5,
         re.compile(r"uvicorn|fastapi"),
         Remedy(
-            "Start Uvicorn in {workload} with --timeout-keep-alive 65, above the {front} s of the load balancer.",
+            "Start Uvicorn in {workload} with --timeout-keep-alive 65, above the {front} s of the {frontend}.",
             target="{workload}",
         ),
     ),
@@ -79,7 +79,7 @@ _SERVERS = (
         20,
         re.compile(r"\bpuma\b|\brails\b|RAILS_ENV"),
         Remedy(
-            "Set persistent_timeout 65 in config/puma.rb of {workload}, above the {front} s of the load balancer.",
+            "Set persistent_timeout 65 in config/puma.rb of {workload}, above the {front} s of the {frontend}.",
             target="{workload}",
         ),
     ),
@@ -155,7 +155,7 @@ def _judge(case: Case, behind: Workload, front: int, lost: list[Citation], who: 
     remedy = (
         server.remedy
         if server is not None
-        else "Let {workload} keep idle connections for 65 s, above the {front} s of the load balancer."
+        else "Let {workload} keep idle connections for 65 s, above the {front} s of the {frontend}."
     )
     yield of_workload(
         Cause.RESOURCE_LIMIT_REACHED,
@@ -166,7 +166,7 @@ def _judge(case: Case, behind: Workload, front: int, lost: list[Citation], who: 
         evidence=(*([told[1]] if told is not None else []), *lost[-3:]),
         facts={
             "resource": "idleTime",
-            "remedy": remedy.format(workload=behind.short, front=front).replace("load balancer", who),
+            "remedy": remedy.format(workload=behind.short, front=front, frontend=who),
             "avoid": "more replicas or a restart: their connections end as early",
         },
     )

@@ -52,7 +52,9 @@ def dropped(case: Case) -> Iterator[Finding]:
                 out_of = _bounds(policy, "egress") and _selects(policy, caller.labels, caller.namespace)
                 if into or out_of:
                     answers = f"Service {fields.name(service)}, whose pods are well and do not answer it"
-                    found = _finding(policy, "Ingress" if into else "Egress", caller, answers, said)
+                    found = _finding(
+                        policy, "Ingress" if into else "Egress", caller, fields.name(service), answers, said
+                    )
                     yield replace(found, about=found.about | {reference(service)})
     yield from _from_api_server(case, [policy for policy in recent if _bounds(policy, "egress")])
 
@@ -65,7 +67,9 @@ def _from_api_server(case: Case, recent: Sequence[Object]) -> Iterator[Finding]:
         for policy in recent if said is not None else ():
             if said is not None and _selects(policy, caller.labels, caller.namespace):
                 cited = citing.of_log(said.log, said.line)
-                yield _finding(policy, "Egress", caller, "the API server, which answers others", cited)
+                yield _finding(
+                    policy, "Egress", caller, "the API server", "the API server, which answers others", cited
+                )
 
 
 def _is_new(case: Case, policy: Object) -> bool:
@@ -102,7 +106,7 @@ def _holds(expression: Object, labels: dict[str, str]) -> bool:
     )
 
 
-def _finding(policy: Object, direction: str, caller: Workload, other: str, said: Citation) -> Finding:
+def _finding(policy: Object, direction: str, caller: Workload, dependency: str, other: str, said: Citation) -> Finding:
     kind, name = fields.text(policy, "kind"), fields.name(policy)
     # Who is denied one thing is allowed nothing else, unless a policy says so.
     only = direction.lower() not in fields.mapping(policy, "spec") and kind.startswith("Cilium")
@@ -125,7 +129,7 @@ def _finding(policy: Object, direction: str, caller: Workload, other: str, said:
         facts={
             "networkPolicy": name,
             "direction": direction,
-            "dependency": other.partition(",")[0].removeprefix("Service "),
+            "dependency": dependency,
             "dependent": caller.short,
             "remedy": remedy,
         },
