@@ -1,1 +1,1 @@
-"""Requests that do not arrive: Services, names, routes, policies, certificates, dependencies."""
+"""Analysers for failed requests: Services, DNS, routes, policies, certificates and dependencies."""

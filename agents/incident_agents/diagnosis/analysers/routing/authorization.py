@@ -1,6 +1,6 @@
-"""A policy of the mesh denies requests: by name, or since there are policies and none of them allows it.
+"""A service mesh authorization policy denies requests, explicitly or by default.
 
-Where any policy with action ALLOW is about a workload, what none of them allows is denied; one without rules allows
+Once an ALLOW policy selects a workload, requests that match no ALLOW policy are denied. A policy without rules allows
 nothing: https://istio.io/latest/docs/reference/config/security/authorization-policy/
 """
 
@@ -27,18 +27,18 @@ from incident_commander.evidence.owners import selects
 from incident_commander.ports import Object
 
 _DENIED = phrases("MeshDenied")
-_KINDS = re.compile(
+_POLICY_KINDS = re.compile(
     r"AuthorizationPolicy|ServerAuthorization|(Mesh)?TrafficPermission|ServiceIntentions|Cilium(Clusterwide)?NetworkPolicy"
 )
-"""Of Istio and Linkerd, Linkerd, Kuma, Consul, Cilium."""
-_ROOTS = ("istio-system", "kuma-system", "linkerd", "consul", "")
-"""Where policies are for the whole mesh; those of the cluster have no namespace."""
-_NAMED = re.compile(r"ns\[(?P<place>[^\]]+)\]-policy\[(?P<name>[^\]]+)\]")
-"""Of a policy with action DENY, in Istio's access log."""
-_OF_SIDECARS = "rbac_access_denied"
-_SURE, _UNFELT = 92, 44
-_OFTEN, _MUCH = 3, 0.05
-"""Lines, and their share of the log: who scans for open doors is denied for years."""
+"""The authorization policy kinds of Istio, Linkerd, Kuma, Consul and Cilium."""
+_ROOT_NAMESPACES = ("istio-system", "kuma-system", "linkerd", "consul", "")
+"""Namespaces of mesh-wide policies. The empty string matches cluster-scoped policies."""
+_DENY_POLICY_NAME = re.compile(r"ns\[(?P<place>[^\]]+)\]-policy\[(?P<name>[^\]]+)\]")
+"""The name of the matching DENY policy in Istio's access log."""
+_SIDECAR_DENIAL = "rbac_access_denied"
+_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 44
+_MIN_DENIALS, _MIN_DENIAL_RATIO = 3, 0.05
+"""Thresholds for the number of denials and their fraction of the log. Scanners cause a constant background rate."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -46,109 +46,114 @@ class _Denial:
     workload: Workload
     policy: Object | None
     named: bool
-    felt: bool
-    said: Citation
+    has_impact: bool
+    citation: Citation
 
 
 def denied(case: Case) -> Iterator[Finding]:
-    """One finding for each policy that keeps callers out, or for each workload where none was read."""
-    found = [denial for w in case.workloads if (denial := _denial(case, w)) is not None]
-    for denials in grouped(found, lambda d: reference(d.policy) if d.policy is not None else d.workload.ref).values():
-        yield _finding(case, denials)
+    """Yield a finding per policy that denies callers, or per workload if no policy was collected."""
+    all_denials = [denial for w in case.workloads if (denial := _find_denial(case, w)) is not None]
+    for denials in grouped(
+        all_denials, lambda d: reference(d.policy) if d.policy is not None else d.workload.ref
+    ).values():
+        yield _build_finding(case, denials)
 
 
-def _denial(case: Case, workload: Workload) -> _Denial | None:
-    """The last thing that a sidecar, a gateway or a caller says of it."""
+def _find_denial(case: Case, workload: Workload) -> _Denial | None:
+    """Return the latest denial in the workload's logs, if denials are recent and repeated."""
     lines = count = 0
     last: tuple[float, Citation, str] | None = None
-    for listened in case.listen_to(workload):
-        heard = listened.heard(_DENIED)
-        count += sum(remark.count for remark in heard)
-        lines += len(listened.log.lines) if heard else 0
-        if heard and (recency := listened.recency(heard[-1].last)) >= LATELY:
-            last = recency, citing.of_log(listened.log, heard[-1].line), heard[-1].line
-    if last is None or count < _OFTEN:
+    for indexed_log in case.listen_to(workload):
+        line_groups = indexed_log.heard(_DENIED)
+        count += sum(line_group.count for line_group in line_groups)
+        lines += len(indexed_log.log.lines) if line_groups else 0
+        if line_groups and (recency := indexed_log.recency(line_groups[-1].last)) >= LATELY:
+            last = recency, citing.of_log(indexed_log.log, line_groups[-1].line), line_groups[-1].line
+    if last is None or count < _MIN_DENIALS:
         return None
-    workload = _asked(case, workload, last[2]) or workload
-    applied = _applied(case, workload)
-    name = _NAMED.search(last[2])
-    by_name = (p for p in applied if name and (fields.namespace(p), fields.name(p)) == (name["place"], name["name"]))
+    workload = _find_callee(case, workload, last[2]) or workload
+    policies = _list_matching_policies(case, workload)
+    name = _DENY_POLICY_NAME.search(last[2])
+    by_name = (p for p in policies if name and (fields.namespace(p), fields.name(p)) == (name["place"], name["name"]))
     policy = next(by_name, None)
-    felt = count >= _MUCH * lines or suffers(case, workload)
-    return _Denial(workload, policy or next(iter(applied), None), policy is not None, felt, last[1])
+    has_impact = count >= _MIN_DENIAL_RATIO * lines or suffers(case, workload)
+    return _Denial(workload, policy or next(iter(policies), None), policy is not None, has_impact, last[1])
 
 
-def _asked(case: Case, caller: Workload, line: str) -> Workload | None:
-    """Whom a caller asked that says itself that it was denied; None in the log of who denies."""
+def _find_callee(case: Case, caller: Workload, line: str) -> Workload | None:
+    """Return the workload that denied the caller, or None if the line comes from the denying sidecar."""
     services = (
-        (case.service_at(address, caller.namespace) for address in hosts(line)) if _OF_SIDECARS not in line else ()
+        (case.service_at(address, caller.namespace) for address in hosts(line)) if _SIDECAR_DENIAL not in line else ()
     )
-    behind = (behind_service(case, service) for service in services if service is not None)
-    return next((workload for workload in behind if workload is not None), None)
+    backends = (behind_service(case, service) for service in services if service is not None)
+    return next((workload for workload in backends if workload is not None), None)
 
 
-def _applied(case: Case, workload: Workload) -> list[Object]:
-    """The policies about a workload: those that allow nothing at all first, then the newest."""
-    found = []
+def _list_matching_policies(case: Case, workload: Workload) -> list[Object]:
+    """Return the policies that select the workload: allow-nothing policies first, then the newest."""
+    policies = []
     for policy in resources(case).values():
-        if _KINDS.fullmatch(fields.text(policy, "kind")) is None or fields.namespace(policy) not in (
+        if _POLICY_KINDS.fullmatch(fields.text(policy, "kind")) is None or fields.namespace(policy) not in (
             workload.namespace,
-            *_ROOTS,
+            *_ROOT_NAMESPACES,
         ):
             continue
-        wanted = fields.strings(policy, "spec", "selector", "matchLabels")
-        if not wanted or selects(wanted, workload.labels):
-            found.append(policy)
-    return sorted(found, key=lambda p: (not _is_empty(p), -_made(p)))
+        selector = fields.strings(policy, "spec", "selector", "matchLabels")
+        if not selector or selects(selector, workload.labels):
+            policies.append(policy)
+    return sorted(policies, key=lambda p: (not _is_empty(p), -_get_creation_time(p)))
 
 
 def _is_empty(policy: Object) -> bool:
     return fields.text(policy, "spec", "action") in ("", "ALLOW") and not fields.items(policy, "spec", "rules")
 
 
-def _made(policy: Object) -> float:
-    made = fields.created(policy)
-    return made.timestamp() if made is not None else 0.0
+def _get_creation_time(policy: Object) -> float:
+    created_at = fields.created(policy)
+    return created_at.timestamp() if created_at is not None else 0.0
 
 
-def _finding(case: Case, denials: Sequence[_Denial]) -> Finding:
+def _build_finding(case: Case, denials: Sequence[_Denial]) -> Finding:
     policy, workloads = denials[0].policy, [denial.workload for denial in denials]
     names = ", ".join(workload.name for workload in workloads[:3])
-    confidence = _SURE if any(denial.felt for denial in denials) else _UNFELT
-    evidence = [denial.said for denial in denials[:3]]
+    confidence = _CONFIDENCE if any(denial.has_impact for denial in denials) else _NO_IMPACT_CONFIDENCE
+    evidence = [denial.citation for denial in denials[:3]]
     if policy is None:
         return of_workload(
             Cause.NETWORK_POLICY_BLOCKS,
             workloads[0],
             confidence=confidence,
-            summary=f"the mesh denies requests at {names}, by its rules of who may call whom",
+            summary=f"the mesh's authorization rules deny requests to {names}",
             evidence=evidence,
             facts={
                 "direction": "Ingress",
                 "dependency": workloads[0].name,
-                "remedy": "Allow those callers in the mesh's authorization policies there, if they should pass.",
+                "remedy": "If those callers should have access, allow them in the mesh's authorization policies.",
             },
         )
-    kind, name, place = fields.text(policy, "kind"), fields.name(policy), fields.namespace(policy)
-    made = fields.created(policy)
-    minutes = int((case.now - made).total_seconds() / 60) if made is not None else None
-    since = f", applied {minutes} minutes ago," if minutes is not None and minutes < 24 * 60 else ""
-    how = "denies them" if denials[0].named else "allows nothing, so that whatever no other policy allows is denied"
+    kind, name, namespace = fields.text(policy, "kind"), fields.name(policy), fields.namespace(policy)
+    created_at = fields.created(policy)
+    minutes = int((case.now - created_at).total_seconds() / 60) if created_at is not None else None
+    age_note = f", applied {minutes} minutes ago," if minutes is not None and minutes < 24 * 60 else ""
+    effect = (
+        "denies them" if denials[0].named else "has no rules, so it denies every request that no other policy allows"
+    )
     if not denials[0].named and not _is_empty(policy):
-        how = "and the others there do not allow them"
+        effect = "and the other matching policies do not allow them"
     return of_object(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=confidence,
-        summary=f"the mesh denies requests at {names}: {kind} {place}/{name}{since} {how}",
+        summary=f"the mesh denies requests to {names}: {kind} {namespace}/{name}{age_note} {effect}",
         evidence=[citing.of_object(policy, "spec" if fields.mapping(policy, "spec") else "metadata.name"), *evidence],
         facts={
             "networkPolicy": name,
             "direction": "Ingress",
             "dependency": workloads[0].name,
-            "remedy": f"Allow those callers by a policy of their own (action ALLOW), and until then take {kind} {name} "
-            "back, if it is new.",
-            "avoid": "a restart of either: the policy is for new pods too",
+            "remedy": (
+                f"Add a policy with action ALLOW for those callers. Until then, revert {kind} {name} if it is new."
+            ),
+            "avoid": "restarting the client or the server: the policy also applies to new pods",
         },
         about=workloads,
     )

@@ -1,4 +1,4 @@
-"""A circuit breaker is open, or a limit of requests is reached, for a dependency inside of the cluster."""
+"""A circuit breaker is open, or a rate limit is reached, for an in-cluster dependency."""
 
 from __future__ import annotations
 
@@ -29,70 +29,70 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_NAMED = re.compile(
+_BREAKER_NAME = re.compile(
     r"CircuitBreaker '(?P<a>[^']{1,100})'|circuit ?breaker[ :]+[\"'\[]?(?P<b>[\w.-]{1,100})[\"'\]]? is (?:now )?open"
     r"|(?P<c>[\w-]{2,100}) (?:circuit )?short-circuited|for command[ =:]+(?P<d>[\w-]{1,100})",
     re.IGNORECASE,
 )
-_OFTEN = 3
-_SAY = {
-    Failing.BROKEN: "is not asked any more by",
-    Failing.LIMITED: "limits the requests of",
+_MIN_ERRORS = 3
+_SUMMARY_VERBS = {
+    Failing.BROKEN: "has tripped the circuit breaker of",
+    Failing.LIMITED: "is rate limiting",
 }
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload, way and dependency: the Service that the words name, else the breaker's name."""
+    """Yield a finding per workload, failure mode and dependency (a Service, or else the breaker's name)."""
     yield from noted(case)
     for workload in case.workloads:
-        for failing in _SAY:
-            done: set[str] = set()
-            for log, line in said(case, workload, external_hosts.PHRASES[failing], often=_OFTEN):
+        for failing in _SUMMARY_VERBS:
+            reported: set[str] = set()
+            for log, line in said(case, workload, external_hosts.PHRASES[failing], often=_MIN_ERRORS):
                 hosts = external_hosts.called(line)
                 if any(external_hosts.is_outside(case, host) for host in hosts):
-                    continue  # ``external`` tells of it
-                service, name = _whom(case, workload, line, hosts or _failed(case, log))
-                if name and name not in done:
-                    done.add(name)
-                    yield _finding(case, workload, failing, service, name, (log, line))
+                    continue  # reported by the ``external`` analyser
+                service, name = _identify_dependency(case, workload, line, hosts or _find_failing_host(case, log))
+                if name and name not in reported:
+                    reported.add(name)
+                    yield _build_finding(case, workload, failing, service, name, (log, line))
 
 
-def _failed(case: Case, log: Log) -> list[str]:
-    """The host whose calls failed in the same log: some breakers do not say whose they are. None where several did."""
-    remarks = case.listen(log).holding(external_hosts.FAILED.texts)
-    found = {host for r in remarks if external_hosts.failing(r.line) for host in external_hosts.called(r.line)}
-    return list(found) if len(found) == 1 else []
+def _find_failing_host(case: Case, log: Log) -> list[str]:
+    """Return the only host with failed calls in the log, or an empty list. Some breakers do not log their target."""
+    line_groups = case.listen(log).holding(external_hosts.FAILED.texts)
+    hosts = {host for r in line_groups if external_hosts.failing(r.line) for host in external_hosts.called(r.line)}
+    return list(hosts) if len(hosts) == 1 else []
 
 
-def _whom(case: Case, workload: Workload, line: str, hosts: list[str]) -> tuple[Object | None, str]:
-    """The Service that a line is about, and its name or that of the breaker; empty where the line tells neither."""
+def _identify_dependency(case: Case, workload: Workload, line: str, hosts: list[str]) -> tuple[Object | None, str]:
+    """Return the Service that a log line refers to, and its name or the breaker's. The name is empty if unknown."""
     for host in hosts:
         service = case.service_at(Address(host, None), workload.namespace)
         if service is not None and behind_service(case, service) is not workload:
             return service, fields.name(service)
-    match = _NAMED.search(line)
+    match = _BREAKER_NAME.search(line)
     name = next((text for text in match.groups() if text), "") if match is not None else ""
-    spaced = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "-", name)
-    for known in meant(case, workload.namespace, words(spaced)) if name else ():
-        service = case.find(kinds.SERVICE, workload.namespace, known)
+    hyphenated = re.sub(r"(?<=[a-z0-9])(?=[A-Z])", "-", name)
+    for candidate in meant(case, workload.namespace, words(hyphenated)) if name else ():
+        service = case.find(kinds.SERVICE, workload.namespace, candidate)
         if service is not None and behind_service(case, service) is not workload:
-            return service, known
+            return service, candidate
     return None, name
 
 
-def _finding(
+def _build_finding(
     case: Case, workload: Workload, failing: Failing, service: Object | None, name: str, quote: tuple[Log, str]
 ) -> Finding:
-    behind = behind_service(case, service)
-    sick = case.sick_of(workload)
+    backend = behind_service(case, service)
+    unhealthy = case.sick_of(workload)
     base = of_workload(
         Cause.DEPENDENCY_SLOW if failing.slow else Cause.DEPENDENCY_DOWN,
-        behind or workload,
-        confidence=54 + (4 if sick else 0),
-        summary=f"{name} {_SAY[failing]} {workload.ref}: {message_of(quote[1])}",
+        backend or workload,
+        confidence=54 + (4 if unhealthy else 0),
+        summary=f"{name} {_SUMMARY_VERBS[failing]} {workload.ref}: {message_of(quote[1])}",
         evidence=[citing.of_log(*quote)],
         facts={"dependency": name, "dependent": workload.short, "reason": failing.value},
-        depends_on=[service, behind],
+        depends_on=[service, backend],
     )
-    about = frozenset({workload.ref, *(reference(p) for p in sick)})
-    return replace(base, object=base.object if behind is not None else None, about=about)
+    about = frozenset({workload.ref, *(reference(p) for p in unhealthy)})
+    return replace(base, object=base.object if backend is not None else None, about=about)

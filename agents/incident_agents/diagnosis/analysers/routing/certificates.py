@@ -1,4 +1,4 @@
-"""TLS: a certificate is refused, because of its dates, its name, or who signed it; or its Secret is missing."""
+"""A TLS certificate is rejected for its validity period, hostname or issuer, or its Secret is missing."""
 
 from __future__ import annotations
 
@@ -36,161 +36,188 @@ QUESTION = Question(
 )
 
 _REFUSED = phrases("CertificateRefused")
-_OF_CLIENT = re.compile(r"handshake error from |\bclient: ?\d|\bclient \[?\d|\bfrom client\b", re.IGNORECASE)
-"""Whoever calls does not trust us, or scans us: who that is, and whether it matters, is not to be seen."""
+_INBOUND_HANDSHAKE = re.compile(r"handshake error from |\bclient: ?\d|\bclient \[?\d|\bfrom client\b", re.IGNORECASE)
+"""Inbound handshake errors. They are ignored because a real client cannot be distinguished from a scanner."""
 _PROBLEMS = (
     ("Expired", re.compile(r"expired|not yet valid|CertificateExpired|NotAfter", re.IGNORECASE)),
     ("Name", re.compile(r"altname|valid for .{0,200}, not|doesn'?t match|hostname mismatch|IP SANs", re.IGNORECASE)),
 )
-_NO_SECRETS = 44
-"""No Secret of the namespace is known: whoever recorded it may have left them all out."""
+_NO_SECRETS_CONFIDENCE = 44
+"""Confidence when the evidence has no Secret of the namespace, which may mean that Secrets were omitted."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose log says so until now, and for each Ingress without a usable Secret."""
+    """Yield a finding per workload that still logs certificate errors, and per Ingress without a usable Secret."""
     yield from unusable_keys(case)
     for workload in case.workloads:
-        if lines := _refusals(case, workload):
-            yield _certificate(case, workload, lines)
+        if lines := _find_rejections(case, workload):
+            yield _report_rejection(case, workload, lines)
     for ingress in case.evidence.of(kinds.INGRESS):
         for n, tls in enumerate(fields.items(ingress, "spec", "tls")):
             name = fields.text(tls, "secretName")
             if name and lacks(case.evidence, kinds.SECRET, fields.namespace(ingress), name):
-                holder = next(iter(secret_holders(case, name)), "")
-                found = _without_secret(ingress, n, name, fields.words(tls, "hosts"), holder)
-                found = _with_issuer(case, found, fields.namespace(ingress), name)
-                here = any(fields.namespace(s) == fields.namespace(ingress) for s in case.evidence.of(kinds.SECRET))
-                yield found if here else replace(found, confidence=_NO_SECRETS)
+                source_namespace = next(iter(secret_holders(case, name)), "")
+                finding = _report_missing_secret(ingress, n, name, fields.words(tls, "hosts"), source_namespace)
+                finding = _attribute_to_certificate(case, finding, fields.namespace(ingress), name)
+                has_secrets = any(
+                    fields.namespace(s) == fields.namespace(ingress) for s in case.evidence.of(kinds.SECRET)
+                )
+                yield finding if has_secrets else replace(finding, confidence=_NO_SECRETS_CONFIDENCE)
 
 
-def _with_issuer(case: Case, found: Finding, place: str, secret: str) -> Finding:
-    """Nobody makes by hand what cert-manager is to make: https://cert-manager.io/docs/usage/certificate/."""
-    here = (one for one in custom(case) if (fields.text(one, "kind"), fields.namespace(one)) == ("Certificate", place))
-    maker = next((one for one in here if fields.text(one, "spec", "secretName") == secret), None)
-    if maker is None:
-        return found
-    name = fields.name(maker)
-    remedy = f"See why Certificate {name} is not issued: kubectl describe certificate {name} -n {place}"
-    return replace(found, blames=frozenset({reference(maker)}), facts={**found.facts, "remedy": remedy})
+def _attribute_to_certificate(case: Case, finding: Finding, namespace: str, secret: str) -> Finding:
+    """Attribute a missing Secret to the cert-manager Certificate that should create it, if there is one.
+
+    https://cert-manager.io/docs/usage/certificate/
+    """
+    certificates = (
+        resource
+        for resource in custom(case)
+        if (fields.text(resource, "kind"), fields.namespace(resource)) == ("Certificate", namespace)
+    )
+    certificate = next(
+        (resource for resource in certificates if fields.text(resource, "spec", "secretName") == secret), None
+    )
+    if certificate is None:
+        return finding
+    name = fields.name(certificate)
+    remedy = f"Check why Certificate {name} is not issued: kubectl describe certificate {name} -n {namespace}"
+    return replace(finding, blames=frozenset({reference(certificate)}), facts={**finding.facts, "remedy": remedy})
 
 
-def _refusals(case: Case, workload: Workload) -> list[tuple[Log, str]]:
-    """Its lines about servers. A single one counts where it is not well, and a search domain explains that line."""
+def _find_rejections(case: Case, workload: Workload) -> list[tuple[Log, str]]:
+    """Return the log lines in which the workload rejects a server certificate.
+
+    A single line is enough if the workload is unhealthy and a DNS search domain explains the line.
+    """
     lines = said(case, workload, _REFUSED)
     if not lines and case.sick_of(workload):
         once = said(case, workload, _REFUSED, often=1)
-        lines = [(log, line) for log, line in once if _searched(case, workload, [line], _host(line))[1]]
-    return [entry for entry in lines if not _OF_CLIENT.search(entry[1])]
+        lines = [
+            (log, line) for log, line in once if _explain_search_domain(case, workload, [line], _parse_host(line))[1]
+        ]
+    return [entry for entry in lines if not _INBOUND_HANDSHAKE.search(entry[1])]
 
 
-def _host(line: str) -> str:
+def _parse_host(line: str) -> str:
     return next((address.host for address in addresses(f"connect: network {line}")), "")
 
 
-def _without_secret(ingress: Object, at: int, name: str, hosts: list[str], holder: str) -> Finding:
-    """Ingress controllers then serve a certificate of their own, which no client trusts.
+def _report_missing_secret(ingress: Object, index: int, name: str, hosts: list[str], source_namespace: str) -> Finding:
+    """Report a missing TLS Secret, for which ingress controllers substitute an untrusted default certificate.
 
-    ``holder``: a namespace that has a Secret of that name.
+    ``source_namespace`` is another namespace that has a Secret of the same name.
     """
     host = next(iter(hosts), "")
-    how = f"as a copy of that in {holder}" if holder else f"with a certificate for {host or 'its hosts'}"
+    source = (
+        f"as a copy of the one in {source_namespace}"
+        if source_namespace
+        else f"with a certificate for {host or 'its hosts'}"
+    )
     remedy = Remedy(
-        f"Create Secret {name} in namespace {fields.namespace(ingress)}, {how}, or name one that is there.",
+        f"Create Secret {name} in namespace {fields.namespace(ingress)}, {source}, or reference an existing Secret.",
         target=f"Secret/{name}",
         creates_target=True,
     )
     return of_object(
         Cause.TLS_CERTIFICATE_INVALID,
         ingress,
-        confidence=66,  # less than what a program says of its own trouble
+        confidence=66,  # ranks below an application's own error message
         summary=clean_line(
             f"Ingress {fields.name(ingress)} has no certificate for {host or 'its hosts'}: no Secret {name}"
         ),
-        evidence=(citing.of_object(ingress, f"spec.tls[{at}].secretName"),),
+        evidence=(citing.of_object(ingress, f"spec.tls[{index}].secretName"),),
         facts={"problem": "Missing", "remedy": remedy} | ({"host": host} if host else {}),
     )
 
 
-def _certificate(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -> Finding:
+def _report_rejection(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -> Finding:
     line = lines[-1][1]
     problem = next((name for name, pattern in _PROBLEMS if pattern.search(line)), "Authority")
-    sick = case.sick_of(workload)
+    unhealthy = case.sick_of(workload)
     address = next(iter(addresses(f"connect: network {line}")), None)
-    host = _host(line)
-    # Who shows a certificate that has expired has to renew it, not who refuses it.
-    server = _at(case, address, workload.namespace) if address is not None and problem != "Authority" else None
-    if address is None and problem == "Expired" and "client cert" not in line.lower():
-        server = _only_server(case, workload)
-    shows = server if server is not None and (problem == "Expired" or server.recent_rollout) else None
-    why, remedy = {"Expired": _not_read, "Name": _searched, "Authority": _without_roots}[problem](
-        case, shows or workload, [text for _, text in lines], host
+    host = _parse_host(line)
+    # An expired certificate is attributed to the server that presents it, not to the client.
+    server = (
+        _find_workload_at(case, address, workload.namespace) if address is not None and problem != "Authority" else None
     )
-    if not remedy and problem == "Name" and (told := told_by_product(line)) is not None:
-        remedy = told.advice["remedy"]
-    if not remedy and (told := first_of(EVERYDAY, line)) is not None and told.error.cause is not None:
-        remedy = told.advice["remedy"]
+    if address is None and problem == "Expired" and "client cert" not in line.lower():
+        server = _find_sole_https_server(case, workload)
+    faulty_server = server if server is not None and (problem == "Expired" or server.recent_rollout) else None
+    detail, remedy = {
+        "Expired": _explain_stale_certificate,
+        "Name": _explain_search_domain,
+        "Authority": _explain_missing_roots,
+    }[problem](case, faulty_server or workload, [text for _, text in lines], host)
+    if not remedy and problem == "Name" and (known_error := told_by_product(line)) is not None:
+        remedy = known_error.advice["remedy"]
+    if not remedy and (known_error := first_of(EVERYDAY, line)) is not None and known_error.error.cause is not None:
+        remedy = known_error.advice["remedy"]
     return of_workload(
         Cause.TLS_CERTIFICATE_INVALID,
-        shows or workload,
-        sick,
-        confidence=76 + (8 if sick else 0),
-        summary=f"{workload.ref} refuses a certificate ({problem}): {gist(line, 300)}{why}",
+        faulty_server or workload,
+        unhealthy,
+        confidence=76 + (8 if unhealthy else 0),
+        summary=f"{workload.ref} rejects a certificate ({problem}): {gist(line, 300)}{detail}",
         evidence=[citing.of_log(log, text) for log, text in lines[:3]],
         facts={"host": host, "problem": problem, "remedy": remedy},
         about=(workload,),
     )
 
 
-def _only_server(case: Case, workload: Workload) -> Workload | None:
-    """Where all that it was given to call by HTTPS is one workload."""
-    secure = (one.address for one in settings(case, workload) if one.scheme == "https")
-    found = [_at(case, address, workload.namespace) for address in secure]
-    return found[0] if found and all(one is found[0] for one in found) else None
+def _find_sole_https_server(case: Case, workload: Workload) -> Workload | None:
+    """Return the workload that all configured HTTPS addresses point to, if there is exactly one."""
+    https_addresses = (setting.address for setting in settings(case, workload) if setting.scheme == "https")
+    servers = [_find_workload_at(case, address, workload.namespace) for address in https_addresses]
+    return servers[0] if servers and all(server is servers[0] for server in servers) else None
 
 
-_NO_ROOTS = Remedy(
-    explanation="It trusts no server at all:",
-    action="its image has no root certificates. Install ca-certificates there (or copy /etc/ssl/certs), "
-    "or go back to the image before.",
+_MISSING_ROOTS_REMEDY = Remedy(
+    explanation="The image has no root certificates, so the client trusts no server.",
+    action="Install ca-certificates in the image (or copy /etc/ssl/certs), or revert to the previous image.",
 )
 
 
-def _without_roots(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
-    """Whether it refuses several hosts outside. These three tell why a certificate is refused, and what helps."""
-    refused = {found.host for text in lines for found in addresses(f"connect: network {text}")[:1]}
-    return "", _NO_ROOTS if sum(is_outside(case, one) for one in refused) > 1 else ""
+def _explain_missing_roots(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
+    """Return a summary suffix and a remedy for missing root certificates if several external hosts are rejected."""
+    rejected_hosts = {address.host for text in lines for address in addresses(f"connect: network {text}")[:1]}
+    return "", _MISSING_ROOTS_REMEDY if sum(is_outside(case, name) for name in rejected_hosts) > 1 else ""
 
 
-def _not_read(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
-    """Whether a pod started before cert-manager renewed a certificate that it has as a file, and is still valid.
+def _explain_stale_certificate(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
+    """Return a summary suffix and a remedy if cert-manager renewed a mounted certificate after the pod started.
 
+    The new certificate must still be valid:
     https://cert-manager.io/docs/reference/api-docs/#cert-manager.io/v1.CertificateStatus
     """
     for pod in workload.living:
-        began = fields.moment(pod, "status", "startTime")
+        started_at = fields.moment(pod, "status", "startTime")
         secrets = {fields.text(volume, "secret", "secretName") for volume in fields.items(pod, "spec", "volumes")}
-        for one in resources(case).values():
-            made, ends = fields.moment(one, "status", "notBefore"), fields.moment(one, "status", "notAfter")
-            name = fields.text(one, "spec", "secretName")
-            if name not in secrets or fields.namespace(one) != workload.namespace or began is None:
+        for certificate in resources(case).values():
+            not_before, not_after = (
+                fields.moment(certificate, "status", "notBefore"),
+                fields.moment(certificate, "status", "notAfter"),
+            )
+            name = fields.text(certificate, "spec", "secretName")
+            if name not in secrets or fields.namespace(certificate) != workload.namespace or started_at is None:
                 continue
-            if made is not None and ends is not None and began < made and case.now < ends:
-                again = f"kubectl rollout restart {workload.kind.lower()}/{workload.name} -n {workload.namespace}"
+            if not_before is not None and not_after is not None and started_at < not_before and case.now < not_after:
+                command = f"kubectl rollout restart {workload.kind.lower()}/{workload.name} -n {workload.namespace}"
                 return (
-                    f"; Secret {name} has a newer one, which {workload.ref} has not read",
-                    f"Restart it, so that it reads Secret {name} again: {again}",
+                    f"; Secret {name} has a newer certificate, which {workload.ref} has not loaded",
+                    f"Restart the workload to reload Secret {name}: {command}",
                 )
     return "", ""
 
 
-def _searched(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
-    """What helps where a wildcard record in the nodes' own domain answers for a host outside.
+def _explain_search_domain(case: Case, workload: Workload, lines: Sequence[str], host: str) -> tuple[str, str]:
+    """Return a summary suffix and a remedy if a wildcard record in the nodes' domain shadows an external host.
 
-    A name with fewer dots than ``ndots`` (5) is tried with every search domain first, those of the node among them:
+    A name with fewer dots than ``ndots`` (5) is first tried with every search domain, including the node's:
     https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/#pod-s-dns-config
     """
     line = lines[-1]
-    shown = {m["domain"].lower() for m in _WILDCARD.finditer(line)}
+    wildcard_domains = {m["domain"].lower() for m in _WILDCARD.finditer(line)}
     domains = {
         fields.text(address, "address").lower().partition(".")[2]
         for node in case.evidence.of(kinds.NODE)
@@ -199,26 +226,31 @@ def _searched(case: Case, workload: Workload, lines: Sequence[str], host: str) -
     }
     domains |= {fields.name(node).lower().partition(".")[2] for node in case.evidence.of(kinds.NODE)}
     domains |= {
-        d for note in case.evidence.notes for at in note.lines if at.startswith("search ") for d in at.split()[1:]
+        d
+        for note in case.evidence.notes
+        for entry in note.lines
+        if entry.startswith("search ")
+        for d in entry.split()[1:]
     }
-    found = next((domain for domain in sorted(shown & domains) if not host.endswith(domain)), "")
-    if not found and _FOREIGN.search(line):  # whoever parks a domain answers for any name below it
-        found = next((domain for domain in sorted(domains) if "." in domain and not _INSIDE.search(domain)), "")
-    if not found or is_ip(host) or not is_outside(case, host):
+    search_domain = next((domain for domain in sorted(wildcard_domains & domains) if not host.endswith(domain)), "")
+    if not search_domain and _NON_WILDCARD_NAME.search(line):  # a parked domain resolves every subdomain
+        search_domain = next(
+            (domain for domain in sorted(domains) if "." in domain and not _INTERNAL_DOMAIN.search(domain)), ""
+        )
+    if not search_domain or is_ip(host) or not is_outside(case, host):
         return "", ""
-    return f"; {host} leads to a stranger, by a search domain of the nodes", (
-        f"{host} is looked up as {host}.{found} first, where a wildcard record answers: set ndots to 1 in "
-        "dnsConfig.options of "
-        "its pods, end the name with a dot, or delete that record."
+    return f"; {host} resolves to the wrong server through a search domain of the nodes", (
+        f"{host} is first looked up as {host}.{search_domain}, which matches a wildcard record. Set ndots to 1 in "
+        "the pods' dnsConfig.options, end the name with a dot, or delete that record."
     )[:LONGEST]
 
 
-_FOREIGN = re.compile(r"valid for (?!\S*\*)")
-_INSIDE = re.compile(r"(?:^|\.)(?:local|internal)$")
+_NON_WILDCARD_NAME = re.compile(r"valid for (?!\S*\*)")
+_INTERNAL_DOMAIN = re.compile(r"(?:^|\.)(?:local|internal)$")
 _WILDCARD = re.compile(r"\*\.(?P<domain>[a-zA-Z0-9-]+(?:\.[a-zA-Z0-9-]+)+)")
 
 
-def _at(case: Case, address: Address, place: str) -> Workload | None:
-    """Who is behind an address; a Service ``x-headless`` that was not read leads to the same pods as ``x``."""
-    other = replace(address, host=address.host.replace("-headless.", "."))
-    return behind_service(case, case.service_at(address, place) or case.service_at(other, place))
+def _find_workload_at(case: Case, address: Address, namespace: str) -> Workload | None:
+    """Return the workload behind an address, using Service ``x`` if ``x-headless`` was not collected."""
+    fallback = replace(address, host=address.host.replace("-headless.", "."))
+    return behind_service(case, case.service_at(address, namespace) or case.service_at(fallback, namespace))

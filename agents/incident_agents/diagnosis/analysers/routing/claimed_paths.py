@@ -1,6 +1,6 @@
-"""Two routes claim the same host and path, often in different namespaces: one of them gets the other's requests.
+"""Two routes claim the same host and path, often in different namespaces: one receives the other's requests.
 
-Of equal paths most controllers serve the one that is older, else the longer path wins:
+For equal paths most controllers use the older route; otherwise the longer path wins:
 https://kubernetes.github.io/ingress-nginx/how-it-works/#building-the-nginx-model,
 https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
 """
@@ -23,13 +23,13 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
-_SURE, _LIKELY, _HARMLESS = 90, 80, 44
-"""Whoever lost requests has an alert; somebody has one that nothing else explains; nobody has."""
-_LATELY = timedelta(days=7)
-"""Before the symptom: who shared a host for longer than that has agreed on it."""
+_CONFIDENCE, _LIKELY_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 90, 80, 44
+"""Confidence with an alert on either backend, with another unexplained alert, and with no alert."""
+_MAX_ROUTE_AGE = timedelta(days=7)
+"""Maximum age of the newer route at symptom onset. A host shared for longer is assumed to be intentional."""
 _CANARY = "nginx.ingress.kubernetes.io/canary"
-_MOST = 200
-"""Claims of one host that are compared."""
+_MAX_CLAIMS_PER_HOST = 200
+"""Limit on the claims compared pairwise for one host."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,63 +44,63 @@ class _Claim:
 
     @property
     def backend(self) -> str:
-        """The Service that it leads to, by its reference."""
+        """The reference of the backend Service."""
         return f"Service/{fields.namespace(self.route)}/{self.service}"
 
     @property
     def name(self) -> str:
-        """As people are told of it."""
+        """The route's display name."""
         return f"{fields.text(self.route, 'kind')} {fields.name(self.route)} in {fields.namespace(self.route)}"
 
 
 def contested(case: Case) -> Iterator[Finding]:
-    """One finding for each route that takes requests of another one."""
-    claims = [*_of_ingresses(case), *_of_routes(case)]
-    found: dict[tuple[str, str], Finding] = {}
-    for same in grouped(claims, lambda one: (one.gateway, one.host)).values():
-        if len({reference(one.route) for one in same}) > 1:
-            for one, other in combinations(same[:_MOST], 2):
+    """Yield a finding per route that captures another route's requests."""
+    claims = [*_list_ingress_claims(case), *_list_route_claims(case)]
+    findings: dict[tuple[str, str], Finding] = {}
+    for host_claims in grouped(claims, lambda claim: (claim.gateway, claim.host)).values():
+        if len({reference(claim.route) for claim in host_claims}) > 1:
+            for claim, other in combinations(host_claims[:_MAX_CLAIMS_PER_HOST], 2):
                 newer, older = sorted(
-                    (one, other), key=lambda c: fields.text(c.route, "metadata", "creationTimestamp")
+                    (claim, other), key=lambda c: fields.text(c.route, "metadata", "creationTimestamp")
                 )[::-1]
-                if _takes(case, newer, older):
-                    found.setdefault((reference(newer.route), older.backend), _finding(case, newer, older))
-    yield from found.values()
+                if _has_conflict(case, newer, older):
+                    findings.setdefault((reference(newer.route), older.backend), _build_finding(case, newer, older))
+    yield from findings.values()
 
 
 def _since(claim: _Claim) -> str:
     return fields.text(claim.route, "metadata", "creationTimestamp")
 
 
-def _takes(case: Case, newer: _Claim, older: _Claim) -> bool:
+def _has_conflict(case: Case, newer: _Claim, older: _Claim) -> bool:
     if newer.route is older.route or newer.backend == older.backend:
         return False
     if newer.path == older.path and newer.exact == older.exact:
         return True
-    # Who serves a part of a site has a longer path as well: suspicious is a copy, in another namespace, of who had it.
-    within = not older.exact and newer.path.startswith(f"{older.path.rstrip('/')}/")
-    made, since = fields.created(newer.route), case.symptom_at or case.now
-    new = made is not None and since - made <= _LATELY
-    elsewhere = fields.namespace(newer.route) != fields.namespace(older.route)
-    return within and elsewhere and new and newer.service == older.service
+    # A longer path is normal for a sub-site. Only a recent copy of the backend in another namespace is suspicious.
+    is_subpath = not older.exact and newer.path.startswith(f"{older.path.rstrip('/')}/")
+    created_at, since = fields.created(newer.route), case.symptom_at or case.now
+    is_recent = created_at is not None and since - created_at <= _MAX_ROUTE_AGE
+    is_cross_namespace = fields.namespace(newer.route) != fields.namespace(older.route)
+    return is_subpath and is_cross_namespace and is_recent and newer.service == older.service
 
 
-def _finding(case: Case, newer: _Claim, older: _Claim) -> Finding:
+def _build_finding(case: Case, newer: _Claim, older: _Claim) -> Finding:
     services = [case.find(kinds.SERVICE, fields.namespace(c.route), c.service) for c in (newer, older)]
-    lost = [behind_service(case, service) for service in services if service is not None]
-    called = {workload.ref for _, workload in alerted(case)}
-    missed = any(workload is not None and workload.ref in called for workload in lost)
+    backends = [behind_service(case, service) for service in services if service is not None]
+    alerting = {workload.ref for _, workload in alerted(case)}
+    has_alert = any(workload is not None and workload.ref in alerting for workload in backends)
     url = f"{newer.host}{newer.path}"
-    words = (
-        f"{newer.name} and {older.name} both claim {url}, and only one of them gets its requests"
+    summary = (
+        f"{newer.name} and {older.name} both claim {url}, and only one of them receives the requests"
         if newer.path == older.path
-        else f"{newer.name} claims {url}, and gets requests that went to {older.service} by {older.name}"
+        else f"{newer.name} claims {url} and receives requests that {older.name} used to route to {older.service}"
     )
     return of_object(
         Cause.GATEWAY_MISROUTED,
         newer.route,
-        confidence=_SURE if missed else _LIKELY if unexplained(case) else _HARMLESS,
-        summary=words,
+        confidence=_CONFIDENCE if has_alert else _LIKELY_CONFIDENCE if unexplained(case) else _NO_IMPACT_CONFIDENCE,
+        summary=summary,
         evidence=[
             citing.of_object(newer.route, newer.at),
             citing.of_object(newer.route, "metadata.creationTimestamp"),
@@ -110,39 +110,42 @@ def _finding(case: Case, newer: _Claim, older: _Claim) -> Finding:
             "route": url,
             "backend": newer.backend.removeprefix("Service/"),
             "expected": older.backend.removeprefix("Service/"),
-            "remedy": f"Give {newer.name} a host of its own, or delete it: it is the newer of the two.",
+            "remedy": f"Give {newer.name} its own host, or delete it: it is the newer of the two routes.",
         },
-        about=[older.route, *services, *lost],
+        about=[older.route, *services, *backends],
     )
 
 
-def _of_ingresses(case: Case) -> Iterator[_Claim]:
+def _list_ingress_claims(case: Case) -> Iterator[_Claim]:
     for ingress in case.evidence.of(kinds.INGRESS):
-        notes = fields.strings(ingress, "metadata", "annotations")
-        if notes.get(_CANARY) == "true":
+        annotation_map = fields.strings(ingress, "metadata", "annotations")
+        if annotation_map.get(_CANARY) == "true":
             continue
-        gateway = fields.text(ingress, "spec", "ingressClassName") or notes.get("kubernetes.io/ingress.class", "")
+        gateway = fields.text(ingress, "spec", "ingressClassName") or annotation_map.get(
+            "kubernetes.io/ingress.class", ""
+        )
         for n, rule in enumerate(fields.items(ingress, "spec", "rules")):
             for m, path in enumerate(fields.items(rule, "http", "paths")):
                 host, service = fields.text(rule, "host").lower(), fields.text(path, "backend", "service", "name")
                 if host and service:
-                    at = f"spec.rules[{n}].http.paths[{m}]"
+                    field_path = f"spec.rules[{n}].http.paths[{m}]"
                     exact = fields.text(path, "pathType") == "Exact"
-                    yield _Claim(ingress, host, fields.text(path, "path") or "/", exact, at, service, gateway)
+                    yield _Claim(ingress, host, fields.text(path, "path") or "/", exact, field_path, service, gateway)
 
 
-def _of_routes(case: Case) -> Iterator[_Claim]:
+def _list_route_claims(case: Case) -> Iterator[_Claim]:
     for route in case.evidence.of(kinds.HTTP_ROUTE):
-        place = fields.namespace(route)
+        namespace = fields.namespace(route)
         parents = [
-            f"{fields.text(one, 'namespace') or place}/{fields.text(one, 'name')}/{fields.text(one, 'sectionName')}"
-            for one in fields.items(route, "spec", "parentRefs")
+            f"{fields.text(parent, 'namespace') or namespace}/{fields.text(parent, 'name')}/"
+            f"{fields.text(parent, 'sectionName')}"
+            for parent in fields.items(route, "spec", "parentRefs")
         ]
         for n, rule in enumerate(fields.items(route, "spec", "rules")):
             service = fields.text(rule, "backendRefs", 0, "name")
             for match in fields.items(rule, "matches") or [{}]:
                 if not service or match.keys() - {"path"}:
-                    continue  # by a header, a method or a parameter two may share a path
+                    continue  # routes that also match a header, method or parameter may share a path
                 path, exact = fields.text(match, "path", "value") or "/", fields.text(match, "path", "type") == "Exact"
                 for gateway in parents:
                     for host in fields.words(route, "spec", "hostnames"):

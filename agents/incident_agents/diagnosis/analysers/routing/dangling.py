@@ -1,4 +1,4 @@
-"""Objects that name others which do not exist, where no status tells of it: ``dangling.toml``."""
+"""References to missing objects that no status field reports, as listed in ``dangling.toml``."""
 
 from __future__ import annotations
 
@@ -23,15 +23,15 @@ from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.levels import level_of
 from incident_commander.ports import Object
 
-_FELT, _UNFELT = 62, 42
-"""Somebody in its namespace is not well, or has an alert; else nobody misses it."""
+_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 62, 42
+"""Confidence with and without an unhealthy or alerting workload in the namespace."""
 _MESH = "mesh"
-"""https://istio.io/latest/docs/reference/config/networking/virtual-service/: all sidecars, and no Gateway"""
+"""Reserved gateway name for all sidecars: https://istio.io/latest/docs/reference/config/networking/virtual-service/"""
 
 
 @dataclass(frozen=True, slots=True)
 class Reference:
-    """An entry of the table."""
+    """One entry of ``dangling.toml``."""
 
     kind: str
     at: str
@@ -44,26 +44,28 @@ class Reference:
 
 @cache
 def table() -> tuple[Reference, ...]:
-    """All entries."""
-    found = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
-    return tuple(Reference(kind, **entry) for kind, entries in found.items() for entry in entries)
+    """Load the entries of ``dangling.toml``."""
+    document = tomllib.loads(Path(__file__).with_suffix(".toml").read_text(encoding="utf-8"))
+    return tuple(Reference(kind, **entry) for kind, entries in document.items() for entry in entries)
 
 
 def dangling(case: Case) -> Iterator[Finding]:
-    """One finding for each object and missing name."""
+    """Yield a finding per object and unresolved reference."""
     for entry in table():
-        known = _known(case).get(entry.to)
-        for obj in _of_kind(case, entry) if known else ():
-            named = {(name, place): path for path, name, place in _values(obj, entry.at.split("."), "", "")}
-            for (name, place), path in named.items():
-                place = place or fields.namespace(obj)
-                if known and not _exists(case, place, entry, name):
-                    yield _finding(case, obj, entry, path, name, known)
-                elif entry.option and place != fields.namespace(obj) and _shut(case, entry):
-                    yield _strange(case, obj, entry, path, f"{entry.to} {name} of namespace {place}")
+        existing = _index_by_kind(case).get(entry.to)
+        for obj in _list_referrers(case, entry) if existing else ():
+            references = {
+                (name, namespace): path for path, name, namespace in _walk_path(obj, entry.at.split("."), "", "")
+            }
+            for (name, namespace), path in references.items():
+                namespace = namespace or fields.namespace(obj)
+                if existing and not _exists(case, namespace, entry, name):
+                    yield _report_missing(case, obj, entry, path, name, existing)
+                elif entry.option and namespace != fields.namespace(obj) and _is_cross_namespace_disabled(case, entry):
+                    yield _report_cross_namespace(case, obj, entry, path, f"{entry.to} {name} of namespace {namespace}")
 
 
-def _of_kind(case: Case, entry: Reference) -> Iterator[Object]:
+def _list_referrers(case: Case, entry: Reference) -> Iterator[Object]:
     for obj in resources(case).values():
         group = fields.text(obj, "apiVersion").partition("/")[0]
         if fields.text(obj, "kind") == entry.kind and group.endswith(entry.group):
@@ -71,100 +73,106 @@ def _of_kind(case: Case, entry: Reference) -> Iterator[Object]:
 
 
 @once
-def _known(case: Case) -> dict[str, list[Object]]:
-    """What there is of each kind that is referred to; a kind of which nothing was read tells nothing."""
-    found: dict[str, list[Object]] = {"Service": list(case.evidence.of(kinds.SERVICE))}
+def _index_by_kind(case: Case) -> dict[str, list[Object]]:
+    """Group the collected objects by kind. References to a kind with no collected objects cannot be checked."""
+    by_kind: dict[str, list[Object]] = {"Service": list(case.evidence.of(kinds.SERVICE))}
     for obj in resources(case).values():
-        found.setdefault(fields.text(obj, "kind"), []).append(obj)
-    return found
+        by_kind.setdefault(fields.text(obj, "kind"), []).append(obj)
+    return by_kind
 
 
-def _shut(case: Case, entry: Reference) -> bool:
-    """Whether who reads them runs here, and was not told to take references to other namespaces."""
-    readers = [w for w in case.workloads if entry.group.partition(".")[0] in w.image]
-    told = " ".join(str(w.object.get("spec")) for w in readers).lower()
-    return bool(readers) and f"{entry.option}=true".lower() not in told
+def _is_cross_namespace_disabled(case: Case, entry: Reference) -> bool:
+    """Return True if the controller runs in this cluster without the flag that allows cross-namespace references."""
+    controllers = [w for w in case.workloads if entry.group.partition(".")[0] in w.image]
+    specs = " ".join(str(w.object.get("spec")) for w in controllers).lower()
+    return bool(controllers) and f"{entry.option}=true".lower() not in specs
 
 
-def _exists(case: Case, place: str, entry: Reference, name: str) -> bool:
+def _exists(case: Case, namespace: str, entry: Reference, name: str) -> bool:
     if entry.to == "Service":
         labels = name.split(".")
-        inside = len(labels) == 1 or "svc" in labels[2:3]
-        return not inside or case.service_at(Address(name, None), place) is not None
-    above, _, short = name.rpartition("/")
-    there = {(fields.namespace(one), fields.name(one)) for one in _known(case)[entry.to]}
-    return name == _MESH or (above or place, short) in there
+        in_cluster = len(labels) == 1 or "svc" in labels[2:3]
+        return not in_cluster or case.service_at(Address(name, None), namespace) is not None
+    qualifier, _, short_name = name.rpartition("/")
+    existing = {(fields.namespace(obj), fields.name(obj)) for obj in _index_by_kind(case)[entry.to]}
+    return name == _MESH or (qualifier or namespace, short_name) in existing
 
 
-def _values(value: Any, path: list[str], here: str, place: str) -> Iterator[tuple[str, str, str]]:
-    """Each text at a path, with the path as citations have it, and the namespace that stands beside it."""
+def _walk_path(value: Any, path: list[str], prefix: str, namespace: str) -> Iterator[tuple[str, str, str]]:
+    """Yield the citation path, value and sibling ``namespace`` field of each string at a path."""
     if not path:
         if isinstance(value, str) and value:
-            yield here, value, place
+            yield prefix, value, namespace
         return
-    key, many = path[0].removesuffix("[]"), path[0].endswith("[]")
-    found = value.get(key) if isinstance(value, dict) else None
-    at = f"{here}.{key}".lstrip(".")
-    if many:
-        for n, one in enumerate(found if isinstance(found, list) else ()):
-            yield from _values(one, path[1:], f"{at}[{n}]", "")
+    key, is_list = path[0].removesuffix("[]"), path[0].endswith("[]")
+    child = value.get(key) if isinstance(value, dict) else None
+    child_path = f"{prefix}.{key}".lstrip(".")
+    if is_list:
+        for n, item in enumerate(child if isinstance(child, list) else ()):
+            yield from _walk_path(item, path[1:], f"{child_path}[{n}]", "")
     else:
-        yield from _values(found, path[1:], at, fields.text(value, "namespace"))
+        yield from _walk_path(child, path[1:], child_path, fields.text(value, "namespace"))
 
 
-def _felt(case: Case, place: str, name: str) -> int:
-    """How sure it is that somebody misses it: one of its namespace, or who reads it and says so."""
-    suffering = any(w.namespace == place and suffers(case, w) for w in case.workloads)
-    return _FELT if suffering or _complained(case, place, name) else _UNFELT
+def _rate_confidence(case: Case, namespace: str, name: str) -> int:
+    """Return a higher confidence if a workload in the namespace is affected or a log warns about the name."""
+    has_impact = any(w.namespace == namespace and suffers(case, w) for w in case.workloads)
+    return _CONFIDENCE if has_impact or _has_logged_warning(case, namespace, name) else _NO_IMPACT_CONFIDENCE
 
 
-def _complained(case: Case, place: str, name: str) -> bool:
-    """Whether a log warns of a line that has both names."""
-    remarks = (r for w in case.workloads for heard in case.listen_to(w) for r in heard.holding((name.lower(),)))
-    return any(place in r.line and level_of(r.line.encode("utf-8", "replace")) >= Level.WARN for r in remarks)
+def _has_logged_warning(case: Case, namespace: str, name: str) -> bool:
+    """Return True if a logged warning or error mentions both the namespace and the name."""
+    line_groups = (
+        r for w in case.workloads for indexed_log in case.listen_to(w) for r in indexed_log.holding((name.lower(),))
+    )
+    return any(namespace in r.line and level_of(r.line.encode("utf-8", "replace")) >= Level.WARN for r in line_groups)
 
 
-def _strange(case: Case, obj: Object, entry: Reference, path: str, what: str) -> Finding:
-    """Of what exists in another namespace, where no other one may be named."""
-    kind, name, other = entry.kind, fields.name(obj), what.split()[1]
+def _report_cross_namespace(case: Case, obj: Object, entry: Reference, path: str, description: str) -> Finding:
+    """Report a reference to another namespace that the controller does not allow."""
+    kind, name, referenced_name = entry.kind, fields.name(obj), description.split()[1]
     return of_object(
         Cause.GATEWAY_MISROUTED,
         obj,
-        confidence=_felt(case, fields.namespace(obj), other),
-        summary=f"{kind} {name} names {what}, and none of another namespace is allowed there: {entry.brings}",
+        confidence=_rate_confidence(case, fields.namespace(obj), referenced_name),
+        summary=(
+            f"{kind} {name} references {description}, but cross-namespace references are not allowed: {entry.brings}"
+        ),
         evidence=[citing.of_object(obj, path)],
         facts={
             "route": name,
-            "backend": other,
+            "backend": referenced_name,
             "remedy": Remedy(
-                f"Have {entry.to} {other} in namespace {fields.namespace(obj)} too, and "
-                f"name that one, or permit other namespaces: {entry.option}=true",
-                target=f"{entry.to}/{other}",
+                f"Copy {entry.to} {referenced_name} to namespace {fields.namespace(obj)} and reference the copy, or "
+                f"allow cross-namespace references: {entry.option}=true",
+                target=f"{entry.to}/{referenced_name}",
             ),
         },
     )
 
 
-def _finding(case: Case, obj: Object, entry: Reference, path: str, name: str, known: list[Object]) -> Finding:
-    place = fields.namespace(obj)
-    near = nearest(name, [fields.name(one) for one in known if fields.namespace(one) == place])
-    instead = f"; {near} exists" if near else ""
+def _report_missing(case: Case, obj: Object, entry: Reference, path: str, name: str, existing: list[Object]) -> Finding:
+    namespace = fields.namespace(obj)
+    closest = nearest(
+        name, [fields.name(candidate) for candidate in existing if fields.namespace(candidate) == namespace]
+    )
+    hint = f"; {closest} exists" if closest else ""
     return of_object(
         Cause.GATEWAY_MISROUTED,
         obj,
-        confidence=_felt(case, place, name),
-        summary=f"{entry.kind} {fields.name(obj)} names {entry.to} {name}, which does not exist: {entry.brings}"
-        f"{instead}",
+        confidence=_rate_confidence(case, namespace, name),
+        summary=f"{entry.kind} {fields.name(obj)} references {entry.to} {name}, which does not exist: {entry.brings}"
+        f"{hint}",
         evidence=[citing.of_object(obj, path)],
         facts={
             "route": fields.name(obj),
             "backend": name,
-            "expected": near,
+            "expected": closest,
             "remedy": Remedy(
-                f"Create {entry.to} {name} in {place}, or correct {path} of {entry.kind} {fields.name(obj)}",
+                f"Create {entry.to} {name} in {namespace}, or correct {path} of {entry.kind} {fields.name(obj)}",
                 target=f"{entry.to}/{name}",
                 creates_target=True,
             )
-            + (f": {near} is meant, it seems." if near else "."),
+            + (f": it should probably be {closest}." if closest else "."),
         },
     )

@@ -1,4 +1,4 @@
-"""A caller fails, and the log of its HTTP proxy says that it was denied; the caller sees only a 403 of anybody."""
+"""An HTTP proxy logs denials for a failing client, which only sees a 403 of unknown origin."""
 
 from __future__ import annotations
 
@@ -19,42 +19,49 @@ from incident_commander.evidence.authors import tool
 from incident_commander.evidence.logs.matcher import Phrases
 
 _DENIED = Phrases([r"(?P<client>[\da-f.:]{7,45}) TCP_DENIED/40[37] \d+ [A-Z]+ (?:\w+://)?(?P<host>[^\s/]{1,260})"])
-"""Squid's own format: https://wiki.squid-cache.org/Features/LogFormat."""
-_EXEMPTIONS = re.compile("no_proxy", re.IGNORECASE)
-_CHANGED, _DENIES = 84, 76
+"""Squid's native log format: https://wiki.squid-cache.org/Features/LogFormat."""
+_NO_PROXY = re.compile("no_proxy", re.IGNORECASE)
+_CHANGED_CONFIDENCE, _DENIAL_CONFIDENCE = 84, 76
 
 
 def denying_proxies(case: Case) -> Iterator[Finding]:
-    """One finding for each proxy whose latest denials are of somebody who fails: most denials are as they should be."""
+    """Yield a finding per proxy whose latest denial is for a failing workload. Most other denials are intended."""
     for proxy in case.workloads:
         for log, line in said(case, proxy, _DENIED, often=3)[-1:]:
-            told = _DENIED.search(line)
-            caller = _at(case, told["client"]) if told is not None else None
-            if told is not None and caller is not None and (fails := failing(case, caller)) is not None:
-                yield _finding(proxy, caller, told["host"], [citing.of_log(log, line), fails.said[0]])
+            match = _DENIED.search(line)
+            caller = _find_workload_by_ip(case, match["client"]) if match is not None else None
+            if match is not None and caller is not None and (failure := failing(case, caller)) is not None:
+                yield _build_finding(proxy, caller, match["host"], [citing.of_log(log, line), failure.said[0]])
 
 
-def _at(case: Case, address: str) -> Workload | None:
+def _find_workload_by_ip(case: Case, address: str) -> Workload | None:
     return next((w for w in case.workloads for pod in w.living if fields.text(pod, "status", "podIP") == address), None)
 
 
-def _finding(proxy: Workload, caller: Workload, host: str, cited: list[Citation]) -> Finding:
-    denies = f"the HTTP proxy {proxy.name} denies {caller.short} its requests to {host}"
-    names = [fields.text(one, "name") for one in fields.items(caller.object, "spec", "template", "spec", "containers")]
+def _build_finding(proxy: Workload, caller: Workload, host: str, citations: list[Citation]) -> Finding:
+    denial = f"the HTTP proxy {proxy.name} denies requests from {caller.short} to {host}"
+    names = [
+        fields.text(container, "name")
+        for container in fields.items(caller.object, "spec", "template", "spec", "containers")
+    ]
     changed = (variable for name in names for variable in caller.changed_variables(name) if caller.recent_release)
-    if variable := next(filter(_EXEMPTIONS.fullmatch, changed), ""):
-        summary = f"{denies}, which go through the proxy since its newest revision changed {variable}"
+    if variable := next(filter(_NO_PROXY.fullmatch, changed), ""):
+        summary = f"{denial}, which go through the proxy because the client's latest revision changed {variable}"
         facts = {
             "variable": variable,
             "address": host,
-            "remedy": Remedy(f"Put {host} back into {variable} of {caller.short}.", target=caller.short),
+            "remedy": Remedy(f"Add {host} back to {variable} of {caller.short}.", target=caller.short),
         }
-        cause, blamed, sure = Cause.DEPENDENCY_ADDRESS_WRONG, caller, _CHANGED
+        cause, suspect, confidence = Cause.DEPENDENCY_ADDRESS_WRONG, caller, _CHANGED_CONFIDENCE
     elif (edit := edited(proxy)) is not None:
-        summary = f"{denies} since {tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}"
-        cause, blamed, sure, facts = Cause.CONFIGURATION_CHANGED, proxy, _CHANGED, edit.facts
+        summary = f"{denial} since {tool(edit.by)} changed its ConfigMap {fields.name(edit.config_map)}"
+        cause, suspect, confidence, facts = Cause.CONFIGURATION_CHANGED, proxy, _CHANGED_CONFIDENCE, edit.facts
     else:
-        remedy = f"Allow {host} in the rules of {proxy.name}; if it is in the cluster, put it into NO_PROXY instead."
-        summary, facts = denies, {"dependency": proxy.name, "dependent": caller.short, "remedy": remedy}
-        cause, blamed, sure = Cause.DEPENDENCY_DOWN, proxy, _DENIES
-    return of_workload(cause, blamed, confidence=sure, summary=summary, evidence=cited, facts=facts, about=[caller])
+        remedy = (
+            f"Allow {host} in the rules of {proxy.name}. If the host is in the cluster, add it to NO_PROXY instead."
+        )
+        summary, facts = denial, {"dependency": proxy.name, "dependent": caller.short, "remedy": remedy}
+        cause, suspect, confidence = Cause.DEPENDENCY_DOWN, proxy, _DENIAL_CONFIDENCE
+    return of_workload(
+        cause, suspect, confidence=confidence, summary=summary, evidence=citations, facts=facts, about=[caller]
+    )

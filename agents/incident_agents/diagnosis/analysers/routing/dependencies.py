@@ -1,4 +1,4 @@
-"""What a workload depends on is down: named by the workload's own connection errors and its environment."""
+"""A dependency is down, according to a workload's connection errors and environment variables."""
 
 from __future__ import annotations
 
@@ -38,170 +38,200 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_ERRORS = phrases("ServerError")
-"""Who is told that has a connection, and a new one would be told the same."""
-_OFTEN, _ANSWERS = 3, 74
-_OF_WAY = phrases("ConnectionLost", "ConnectionReset", "DNSFailure", "NetworkUnreachable", "NotConnected", "Timeout")
-_OF_CALLER = re.compile(r"\b4\d\d\b|auth|denied|password|token|credential|certificate|\bpool|\bstale|cached|connection")
+_SERVER_ERRORS = phrases("ServerError")
+"""Server error responses. The connection works, so reconnecting would not help."""
+_MIN_ERRORS, _SERVER_ERROR_CONFIDENCE = 3, 74
+_NETWORK_ERRORS = phrases(
+    "ConnectionLost", "ConnectionReset", "DNSFailure", "NetworkUnreachable", "NotConnected", "Timeout"
+)
+_CLIENT_SIDE_ERRORS = re.compile(
+    r"\b4\d\d\b|auth|denied|password|token|credential|certificate|\bpool|\bstale|cached|connection"
+)
 
 
 @dataclass
 class _Dependency:
-    """One thing that a workload talks to, and what it says about it."""
+    """A dependency of a workload, with the errors that the workload logs about it."""
 
     name: str
     service: Object | None
-    said: list[Complaint] = field(default_factory=list)
+    errors: list[Complaint] = field(default_factory=list)
     configured: bool = False
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and dependency that it misses."""
+    """Yield a finding per workload and unavailable dependency."""
     for workload in case.workloads:
-        for dependency in _dependencies(case, workload).values():
-            if (found := _finding(case, workload, dependency)) is not None:
-                yield found
-        yield from _refusing(case, workload)
+        for dependency in _collect_dependencies(case, workload).values():
+            if (finding := _build_finding(case, workload, dependency)) is not None:
+                yield finding
+        yield from _find_ready_but_failing(case, workload)
 
 
-def _refusing(case: Case, workload: Workload) -> Iterator[Finding]:
-    """Whom all of its pods fail on though they reach him: it is he who has to be mended, and a restart is no use."""
-    if workload.ready or workload.recent_rollout or outdated(workload) or not (sick := case.sick_of(workload)):
+def _find_ready_but_failing(case: Case, workload: Workload) -> Iterator[Finding]:
+    """Yield findings for reachable dependencies that make all pods of the workload fail.
+
+    The dependency needs the fix; restarting the client does not help.
+    """
+    if workload.ready or workload.recent_rollout or outdated(workload) or not (unhealthy := case.sick_of(workload)):
         return
-    named = configured(case, workload)
+    configured_services = configured(case, workload)
     for service in case.services(workload.namespace):
-        name, behind = fields.name(service), behind_service(case, service)
-        if behind is None or behind is workload or not behind.ready or not ("-" in name or reference(service) in named):
+        name, backend = fields.name(service), behind_service(case, service)
+        if (
+            backend is None
+            or backend is workload
+            or not backend.ready
+            or not ("-" in name or reference(service) in configured_services)
+        ):
             continue
-        told = [(log, line) for log, line in _about(case, workload, name) if not log.previous]
-        if told:
+        errors = [(log, line) for log, line in _find_errors_mentioning(case, workload, name) if not log.previous]
+        if errors:
             yield Finding(
                 cause=Cause.DEPENDENCY_DOWN,
-                object=behind.target,
-                confidence=_ANSWERS,
-                summary=f"{name} is ready, and fails the calls of {workload.ref}: {gist(told[-1][1])}",
-                evidence=(citing.of_log(*told[-1]),),
-                facts=workload.facts(sick[0]) | {"dependency": name, "dependent": workload.short},
-                about=frozenset({workload.ref, *(reference(p) for p in sick)}),
-                depends_on=frozenset({reference(service), behind.ref}),
+                object=backend.target,
+                confidence=_SERVER_ERROR_CONFIDENCE,
+                summary=f"{name} is ready but fails requests from {workload.ref}: {gist(errors[-1][1])}",
+                evidence=(citing.of_log(*errors[-1]),),
+                facts=workload.facts(unhealthy[0]) | {"dependency": name, "dependent": workload.short},
+                about=frozenset({workload.ref, *(reference(p) for p in unhealthy)}),
+                depends_on=frozenset({reference(service), backend.ref}),
             )
 
 
-def _about(case: Case, workload: Workload, name: str) -> Iterator[tuple[Log, str]]:
-    """Errors that name him again and again, and tell neither of a connection nor of what the caller may lack."""
-    word = re.compile(rf"(?<![\w-]){re.escape(name)}(?![\w-])")
-    for listened in case.listen_to(workload):
-        for remark in listened.holding((name,)):
-            lasting = remark.count >= _OFTEN and listened.recency(remark.last) >= NOW
-            own = _OF_WAY.search(remark.line) or _OF_CALLER.search(remark.low)
-            if lasting and level_in(remark.line) >= Level.ERROR and word.search(remark.low) and not own:
-                yield listened.log, remark.line
+def _find_errors_mentioning(case: Case, workload: Workload, name: str) -> Iterator[tuple[Log, str]]:
+    """Yield repeated errors that mention the dependency, excluding network and client-side errors."""
+    name_pattern = re.compile(rf"(?<![\w-]){re.escape(name)}(?![\w-])")
+    for indexed_log in case.listen_to(workload):
+        for line_group in indexed_log.holding((name,)):
+            is_ongoing = line_group.count >= _MIN_ERRORS and indexed_log.recency(line_group.last) >= NOW
+            excluded = _NETWORK_ERRORS.search(line_group.line) or _CLIENT_SIDE_ERRORS.search(line_group.low)
+            if (
+                is_ongoing
+                and level_in(line_group.line) >= Level.ERROR
+                and name_pattern.search(line_group.low)
+                and not excluded
+            ):
+                yield indexed_log.log, line_group.line
 
 
-def _dependencies(case: Case, workload: Workload) -> dict[str, _Dependency]:
-    found: dict[str, _Dependency] = {}
-    for complaint in case.complaints[workload.ref]:
-        service = case.service_at(complaint.address, workload.namespace)
+def _collect_dependencies(case: Case, workload: Workload) -> dict[str, _Dependency]:
+    dependencies: dict[str, _Dependency] = {}
+    for error in case.complaints[workload.ref]:
+        service = case.service_at(error.address, workload.namespace)
         if service is not None and case.is_behind(workload, service):
             continue
-        if service is None and (is_outside(case, complaint.address.host) or is_api_server(complaint.address)):
-            continue  # ``external`` and ``control_plane`` tell of it
-        name = fields.name(service) if service is not None else written(complaint.address.host, complaint.address.port)
-        found.setdefault(name, _Dependency(name, service)).said.append(complaint)
+        if service is None and (is_outside(case, error.address.host) or is_api_server(error.address)):
+            continue  # reported by the ``external`` and ``control_plane`` analysers
+        name = fields.name(service) if service is not None else written(error.address.host, error.address.port)
+        dependencies.setdefault(name, _Dependency(name, service)).errors.append(error)
     if any(case.unwell(p) for p in workload.living):
         for service in configured(case, workload).values():
             if not case.is_behind(workload, service):
                 name = fields.name(service)
-                found.setdefault(name, _Dependency(name, service)).configured = True
-    return found
+                dependencies.setdefault(name, _Dependency(name, service)).configured = True
+    return dependencies
 
 
-def _finding(case: Case, workload: Workload, dependency: _Dependency) -> Finding | None:
-    sick = case.sick_of(workload)
-    confidence, words = _confidence(case, workload, dependency, sick)
+def _build_finding(case: Case, workload: Workload, dependency: _Dependency) -> Finding | None:
+    unhealthy = case.sick_of(workload)
+    confidence, reason = _assess_dependency(case, workload, dependency, unhealthy)
     if confidence == 0:
         return None
-    behind = behind_service(case, dependency.service) or _by_name(case, workload, dependency)
-    object_, points_to = _object(case, dependency, behind)
+    backend = behind_service(case, dependency.service) or _find_workload_by_host(case, workload, dependency)
+    object_, points_to = _resolve_target(case, dependency, backend)
     return Finding(
         cause=Cause.DEPENDENCY_DOWN,
         object=object_,
         confidence=confidence,
-        summary=f"{workload.ref} cannot reach {dependency.name}: {words}",
+        summary=f"{workload.ref} cannot reach {dependency.name}: {reason}",
         evidence=(
-            *(citing.of_log(c.log, c.line) for c in _latest(dependency.said)[:3]),
-            *_state(case, dependency.service, behind),
+            *(citing.of_log(c.log, c.line) for c in _deduplicate_errors(dependency.errors)[:3]),
+            *_cite_state(case, dependency.service, backend),
         ),
-        facts=workload.facts(next(iter(sick), None)) | {"dependency": dependency.name, "dependent": workload.short},
-        about=frozenset({workload.ref, *(reference(p) for p in sick)}),
+        facts=workload.facts(next(iter(unhealthy), None))
+        | {"dependency": dependency.name, "dependent": workload.short},
+        about=frozenset({workload.ref, *(reference(p) for p in unhealthy)}),
         depends_on=frozenset(points_to),
     )
 
 
-def _by_name(case: Case, workload: Workload, dependency: _Dependency) -> Workload | None:
-    """The workload of the same name as the host, where nobody has read the Services."""
+def _find_workload_by_host(case: Case, workload: Workload, dependency: _Dependency) -> Workload | None:
+    """Return the workload named like the dependency's host, if Services were not collected."""
     if dependency.service is not None or case.evidence.asked(kinds.SERVICE):
         return None
-    name, place = (*dependency.name.partition(":")[0].split("."), "")[:2]
-    places = (workload.namespace, place)
-    return next((w for w in case.workloads if w.name == name and w.namespace in places and w is not workload), None)
+    name, namespace = (*dependency.name.partition(":")[0].split("."), "")[:2]
+    namespaces = (workload.namespace, namespace)
+    return next((w for w in case.workloads if w.name == name and w.namespace in namespaces and w is not workload), None)
 
 
-def _confidence(case: Case, workload: Workload, dependency: _Dependency, sick: list[Object]) -> tuple[int, str]:
-    service, said = dependency.service, len(dependency.said)
-    named = _by_name(case, workload, dependency)
-    # The revision before runs well against the same dependency: then it is not the dependency.
-    exonerated = workload.recent_rollout and workload.only_newest(sick) and workload.previous_healthy == "true"
-    less = 30 if exonerated else 0
+def _assess_dependency(
+    case: Case, workload: Workload, dependency: _Dependency, unhealthy: list[Object]
+) -> tuple[int, str]:
+    service, error_count = dependency.service, len(dependency.errors)
+    backend = _find_workload_by_host(case, workload, dependency)
+    # If the previous revision is healthy with the same dependency, the dependency is unlikely to be the cause.
+    exonerated = workload.recent_rollout and workload.only_newest(unhealthy) and workload.previous_healthy == "true"
+    penalty = 30 if exonerated else 0
     if service is None:
-        if not said or not sick:
+        if not error_count or not unhealthy:
             return 0, ""
-        if named is not None and not named.ready:
-            return 80 - less, f"{named.ref} has no pod that is ready"
-        last_words = any(fatal(c.line) for c in dependency.said)
-        sure = 54 if said >= _OFTEN or last_words else 40
+        if backend is not None and not backend.ready:
+            return 80 - penalty, f"{backend.ref} has no ready pod"
+        is_fatal = any(fatal(c.line) for c in dependency.errors)
+        confidence = 54 if error_count >= _MIN_ERRORS or is_fatal else 40
         listed = all_read(case.evidence, kinds.SERVICE, workload.namespace)
-        return sure - less, f"its log says so{', and it is no Service of this namespace' if listed else ''}"
+        return (
+            confidence - penalty,
+            f"it logs connection errors{', and the host is not a Service in this namespace' if listed else ''}",
+        )
     if fields.text(service, "spec", "type") == "ExternalName":
-        return (56 if said and sick else 0), "it is outside of the cluster"
+        return (56 if error_count and unhealthy else 0), "the dependency is outside the cluster"
     addresses = endpoints.ready(case, service)
     if addresses is None:
-        return (48 if said and sick else 0), "its log says so; endpoints could not be read"
+        return (48 if error_count and unhealthy else 0), "it logs connection errors; the endpoints could not be read"
     if addresses == 0:
-        if said:
-            return (86 if said >= 2 else 80) - less, "that Service has no ready endpoint"
-        return 52 - less, "its environment names that Service, which has no ready endpoint"
-    if said >= _OFTEN and not workload.ready and _ERRORS.search(dependency.said[-1].line) and not exonerated:
-        return _ANSWERS, "its pods are ready, and answer with errors"
-    if said and sick:
-        return max(0, 38 - less), "its log says so, but that Service has ready endpoints now"
+        if error_count:
+            return (86 if error_count >= 2 else 80) - penalty, "that Service has no ready endpoint"
+        return 52 - penalty, "its environment references that Service, which has no ready endpoint"
+    if (
+        error_count >= _MIN_ERRORS
+        and not workload.ready
+        and _SERVER_ERRORS.search(dependency.errors[-1].line)
+        and not exonerated
+    ):
+        return _SERVER_ERROR_CONFIDENCE, "the dependency's pods are ready but return errors"
+    if error_count and unhealthy:
+        return max(0, 38 - penalty), "it logs connection errors, but that Service has ready endpoints now"
     return 0, ""
 
 
-def _object(case: Case, dependency: _Dependency, behind: Workload | None) -> tuple[TargetRef | None, list[str]]:
-    if dependency.service is None and behind is None:
+def _resolve_target(
+    case: Case, dependency: _Dependency, backend: Workload | None
+) -> tuple[TargetRef | None, list[str]]:
+    if dependency.service is None and backend is None:
         return None, []
     points_to = [reference(dependency.service)] if dependency.service is not None else []
-    if behind is None:
+    if backend is None:
         return target_of(dependency.service) if dependency.service is not None else None, points_to
-    return behind.target, [*points_to, behind.ref, *(reference(p) for p in behind.living if case.unwell(p))]
+    return backend.target, [*points_to, backend.ref, *(reference(p) for p in backend.living if case.unwell(p))]
 
 
-def _state(case: Case, service: Object | None, behind: Workload | None) -> list[Citation]:
+def _cite_state(case: Case, service: Object | None, backend: Workload | None) -> list[Citation]:
     if service is None:
         return []
-    found = endpoints.cited(case, service)[:1]
-    if behind is not None:
-        down = [p for p in behind.living if not pods.ready(p)]
-        found += [citing.of_object(p, "status.phase") for p in down[:1]]
-        if behind.kind == "Deployment":
-            found.append(citing.of_object(behind.object, "status.readyReplicas"))
-    return found
+    citations = endpoints.cited(case, service)[:1]
+    if backend is not None:
+        unready = [p for p in backend.living if not pods.ready(p)]
+        citations += [citing.of_object(p, "status.phase") for p in unready[:1]]
+        if backend.kind == "Deployment":
+            citations.append(citing.of_object(backend.object, "status.readyReplicas"))
+    return citations
 
 
-def _latest(said: list[Complaint]) -> list[Complaint]:
-    """The last of each line, the latest first."""
-    found: dict[str, Complaint] = {}
-    for complaint in reversed(said):
-        found.setdefault(complaint.line, complaint)
-    return list(found.values())
+def _deduplicate_errors(errors: list[Complaint]) -> list[Complaint]:
+    """Return the last occurrence of each distinct error line, newest first."""
+    by_line: dict[str, Complaint] = {}
+    for error in reversed(errors):
+        by_line.setdefault(error.line, error)
+    return list(by_line.values())

@@ -1,7 +1,7 @@
-"""A name that should resolve does not: at one pod, for one Service, or everywhere.
+"""DNS resolution fails for one workload, one Service or the whole cluster.
 
-In the first seconds of a roll-out every name is missing for a moment, and resolvers remember that for up to half a
-minute; only who still complains at the end of his log counts.
+Names are briefly missing at the start of a rollout, and resolvers cache that for up to 30 seconds. Only errors that
+continue to the end of the log are considered.
 """
 
 from __future__ import annotations
@@ -42,360 +42,414 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_OFTEN = 3
+_MIN_ERRORS = 3
 
 
 @dataclass
-class _Lost:
+class _LookupFailures:
     """A workload and the names that it still cannot resolve."""
 
     workload: Workload
-    said: dict[str, list[Complaint]] = field(default_factory=dict)
+    errors: dict[str, list[Complaint]] = field(default_factory=dict)
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that cannot resolve, for a Service that is missing, and for the cluster's DNS."""
-    # What the cluster's DNS logs of names that were not found are questions of others.
-    lost = [found for w in case.workloads if w is not cluster_dns(case) and (found := _lost(case, w)).said]
-    together = [found for found in lost if not _own_resolver(case, found.workload.living[0])[0]]
-    if len(together) > 1 or (together and (_down(case) or _own_trouble(case))):
-        yield _everywhere(case, together)
-    for found in lost:
-        if found not in together:
-            yield _at(case, found, alone=len(lost) == 1)
-        elif len(together) < 2 and not (_down(case) or _own_trouble(case)):
-            yield _unnamed(case, found) or _at(case, found, alone=len(lost) == 1)
-    speaking = {found.workload.ref for found in lost}
-    yield from _by_spec(case, [w for w in case.workloads if w.living and w.ref not in speaking])
-    yield from _missing(case)
-    yield from _searched(case)
-    yield from _upstream(case)
+    """Yield findings for workloads with failed lookups, for missing Services and for the cluster DNS."""
+    # Failed lookups in the cluster DNS log belong to its clients.
+    affected = [
+        failures
+        for w in case.workloads
+        if w is not cluster_dns(case) and (failures := _collect_failures(case, w)).errors
+    ]
+    cluster_dns_clients = [
+        failures for failures in affected if not _describe_custom_resolver(case, failures.workload.living[0])[0]
+    ]
+    if len(cluster_dns_clients) > 1 or (
+        cluster_dns_clients and (_is_cluster_dns_down(case) or _find_coredns_errors(case))
+    ):
+        yield _report_cluster_failure(case, cluster_dns_clients)
+    for failures in affected:
+        if failures not in cluster_dns_clients:
+            yield _report_workload_failure(case, failures, alone=len(affected) == 1)
+        elif len(cluster_dns_clients) < 2 and not (_is_cluster_dns_down(case) or _find_coredns_errors(case)):
+            yield _report_missing_record(case, failures) or _report_workload_failure(
+                case, failures, alone=len(affected) == 1
+            )
+    reported = {failures.workload.ref for failures in affected}
+    yield from _check_pod_specs(case, [w for w in case.workloads if w.living and w.ref not in reported])
+    yield from _find_missing_services(case)
+    yield from _find_search_domain_failures(case)
+    yield from _find_upstream_failures(case)
     yield from unequal(case)
 
 
-def _lost(case: Case, workload: Workload) -> _Lost:
-    found = _Lost(workload)
-    for complaint in case.complaints[workload.ref]:
-        address = complaint.address
-        anything = _down(case) and not is_ip(address.host)
+def _collect_failures(case: Case, workload: Workload) -> _LookupFailures:
+    failures = _LookupFailures(workload)
+    for error in case.complaints[workload.ref]:
+        address = error.address
+        affects_all_names = _is_cluster_dns_down(case) and not is_ip(address.host)
         service = case.service_at(address, workload.namespace)
-        if complaint.of_name and (anything or (service is not None and not _deserted(case, workload, service))):
-            found.said.setdefault(address.host.split(".")[0], []).append(complaint)
-    # An address in such a line is the resolver's: it stands for the name only where none is known.
-    found.said = {name: said for name, said in found.said.items() if not name.isdigit()} or found.said
-    odd = bool(found.said) and bool(_own_resolver(case, workload.living[0])[0])
-    found.said = {name: said for name, said in found.said.items() if _lasts(workload, said, odd=odd)}
-    return found
+        if error.of_name and (
+            affects_all_names or (service is not None and not _is_empty_headless_service(case, workload, service))
+        ):
+            failures.errors.setdefault(address.host.split(".")[0], []).append(error)
+    # An IP address in a lookup error is the resolver's. Use it only if no hostname is known.
+    failures.errors = {
+        name: errors for name, errors in failures.errors.items() if not name.isdigit()
+    } or failures.errors
+    custom_resolver = bool(failures.errors) and bool(_describe_custom_resolver(case, workload.living[0])[0])
+    failures.errors = {
+        name: errors
+        for name, errors in failures.errors.items()
+        if _is_ongoing(workload, errors, custom_resolver=custom_resolver)
+    }
+    return failures
 
 
-def _deserted(case: Case, asking: Workload, service: Object) -> bool:
-    """Whether it has no address for want of a ready pod: a headless one has those of its pods and none of its own."""
-    behind = behind_service(case, service)
+def _is_empty_headless_service(case: Case, client: Workload, service: Object) -> bool:
+    """Return True if a headless Service has no DNS records because none of its pods is ready."""
+    backend = behind_service(case, service)
     headless = fields.text(service, "spec", "clusterIP") == "None"
-    return headless and behind is not None and behind is not asking and not behind.ready
+    return headless and backend is not None and backend is not client and not backend.ready
 
 
-def _lasts(workload: Workload, said: list[Complaint], *, odd: bool) -> bool:
-    """``odd``: the pod's own settings say why, so that it goes on whenever it asks again."""
-    last = max(c.at for c in said)
-    broken = any(not pods.ready(p) for p in workload.living)
-    if odd and (broken or len(said) >= _OFTEN):
+def _is_ongoing(workload: Workload, errors: list[Complaint], *, custom_resolver: bool) -> bool:
+    """Return True if lookups still fail. With a custom resolver, older errors qualify because they will recur."""
+    last = max(c.at for c in errors)
+    has_unready_pod = any(not pods.ready(p) for p in workload.living)
+    if custom_resolver and (has_unready_pod or len(errors) >= _MIN_ERRORS):
         return True
-    return (last >= NOW and len(said) >= _OFTEN) or (broken and last >= NOW)
+    return (last >= NOW and len(errors) >= _MIN_ERRORS) or (has_unready_pod and last >= NOW)
 
 
-def _at(case: Case, found: _Lost, *, alone: bool) -> Finding:
-    workload, names = found.workload, ", ".join(sorted(found.said)[:4])
+def _report_workload_failure(case: Case, failures: _LookupFailures, *, alone: bool) -> Finding:
+    workload, names = failures.workload, ", ".join(sorted(failures.errors)[:4])
     pod = workload.living[0]
-    odd, evidence = _own_resolver(case, pod)
-    sick = case.sick_of(workload)
-    confidence = 92 if odd else 72 if alone else 60
-    said = [c for group in found.said.values() for c in group[-2:]]
-    ends = any(re.search(rf"{re.escape(c.address.host)}(?:\\{{1,2}}[nr](?=[\"\\\\])|%0[ad])", c.line) for c in said)
-    line_end = (
-        "; the name that it asks for ends with a line break, which belongs to the value that it is given"
-        if ends
-        else ""
+    custom_resolver, evidence = _describe_custom_resolver(case, pod)
+    unhealthy = case.sick_of(workload)
+    confidence = 92 if custom_resolver else 72 if alone else 60
+    errors = [c for group in failures.errors.values() for c in group[-2:]]
+    has_newline = any(
+        re.search(rf"{re.escape(c.address.host)}(?:\\{{1,2}}[nr](?=[\"\\\\])|%0[ad])", c.line) for c in errors
     )
+    newline_note = "; the hostname ends with a line break that comes from the configured value" if has_newline else ""
     return of_workload(
         Cause.DNS_RESOLUTION_FAILURE,
         workload,
-        sick,
-        confidence=confidence + (4 if sick and not odd else 0),
-        summary=f"{workload.ref} cannot resolve {names}, {_which(len(found.said))}{odd}{line_end}",
-        evidence=[*evidence, *(citing.of_log(c.log, c.line) for c in said[:3])],
+        unhealthy,
+        confidence=confidence + (4 if unhealthy and not custom_resolver else 0),
+        summary=(
+            f"{workload.ref} cannot resolve {names}, "
+            f"{_describe_services(len(failures.errors))}{custom_resolver}{newline_note}"
+        ),
+        evidence=[*evidence, *(citing.of_log(c.log, c.line) for c in errors[:3])],
         facts={
-            "host": sorted(found.said)[0],
-            "reason": odd.strip(": ") or "NameNotResolved",
-            "remedy": _NO_LINE_END if ends else _asks_cluster(workload, pod) if odd else "",
+            "host": sorted(failures.errors)[0],
+            "reason": custom_resolver.strip(": ") or "NameNotResolved",
+            "remedy": _TRAILING_NEWLINE_REMEDY
+            if has_newline
+            else _advise_cluster_dns(workload, pod)
+            if custom_resolver
+            else "",
         },
-        depends_on=[dns.ref] if not odd and (dns := cluster_dns(case)) is not None else [],
+        depends_on=[dns.ref] if not custom_resolver and (dns := cluster_dns(case)) is not None else [],
     )
 
 
-_NO_LINE_END = (
-    "Write that value again without the line break at its end: echo adds one before base64, echo -n and printf do not; "
-    "stringData and kubectl create secret --from-literal need neither."
+_TRAILING_NEWLINE_REMEDY = (
+    "Set the value again without the trailing line break. Plain echo adds one before base64; use echo -n or printf, "
+    "or avoid encoding with stringData or kubectl create secret --from-literal."
 )
 
 
-def _unnamed(case: Case, found: _Lost) -> Finding | None:
-    """DNS is not at fault where the objects themselves say why the name leads nowhere."""
-    said = [complaint for group in found.said.values() for complaint in group]
-    why = unnamed(case, found.workload, said)
-    if why is None:
+def _report_missing_record(case: Case, failures: _LookupFailures) -> Finding | None:
+    """Return a finding if the Kubernetes objects, rather than a DNS fault, explain the missing record."""
+    errors = [error for group in failures.errors.values() for error in group]
+    explanation = unnamed(case, failures.workload, errors)
+    if explanation is None:
         return None
     return Finding(
         cause=Cause.DNS_RESOLUTION_FAILURE,
-        object=why.object,
+        object=explanation.object,
         confidence=88,
-        summary=f"{why.words}; {found.workload.ref} asks for {', '.join(sorted(found.said)[:4])}",
-        evidence=(why.cited, *(citing.of_log(c.log, c.line) for c in said[-2:])),
-        facts={"host": sorted(found.said)[0], "reason": why.reason, "remedy": why.remedy},
-        about=frozenset({str(why.object), found.workload.ref}),
+        summary=f"{explanation.words}; {failures.workload.ref} looks up {', '.join(sorted(failures.errors)[:4])}",
+        evidence=(explanation.cited, *(citing.of_log(c.log, c.line) for c in errors[-2:])),
+        facts={"host": sorted(failures.errors)[0], "reason": explanation.reason, "remedy": explanation.remedy},
+        about=frozenset({str(explanation.object), failures.workload.ref}),
     )
 
 
-def _which(names: int) -> str:
-    return "which is a Service here" if names == 1 else "which are Services here"
+def _describe_services(count: int) -> str:
+    return "which is an existing Service" if count == 1 else "which are existing Services"
 
 
-def _own_resolver(case: Case, pod: Object) -> tuple[str, list[Citation]]:
-    """Whether the pod was told to ask somebody else than the cluster's DNS."""
+def _describe_custom_resolver(case: Case, pod: Object) -> tuple[str, list[Citation]]:
+    """Return a summary suffix and citations if the pod is configured to bypass the cluster DNS."""
     policy = fields.text(pod, "spec", "dnsPolicy")
-    if policy == "None" and set(fields.words(pod, "spec", "dnsConfig", "nameservers")) & _cluster_resolvers(case):
+    if policy == "None" and set(fields.words(pod, "spec", "dnsConfig", "nameservers")) & _list_cluster_resolvers(case):
         return "", []
     if policy == "None" or (policy == "Default" and not fields.flag(pod, "spec", "hostNetwork")):
-        cited = [citing.of_object(pod, "spec.dnsPolicy")]
+        citations = [citing.of_object(pod, "spec.dnsPolicy")]
         if fields.mapping(pod, "spec", "dnsConfig"):
-            cited.append(citing.of_object(pod, "spec.dnsConfig"))
-        return f": its dnsPolicy is {policy}", cited
+            citations.append(citing.of_object(pod, "spec.dnsConfig"))
+        return f": its dnsPolicy is {policy}", citations
     if policy == "ClusterFirst" and fields.flag(pod, "spec", "hostNetwork"):
-        cited = [citing.of_object(pod, "spec.dnsPolicy"), citing.of_object(pod, "spec.hostNetwork")]
-        return ": on the node's network dnsPolicy ClusterFirst means the node's resolver", cited
-    if set(fields.words(pod, "spec", "dnsConfig", "nameservers")) - _cluster_resolvers(case):
-        return ": it has name servers of its own", [citing.of_object(pod, "spec.dnsConfig")]
+        citations = [citing.of_object(pod, "spec.dnsPolicy"), citing.of_object(pod, "spec.hostNetwork")]
+        return ": with hostNetwork, dnsPolicy ClusterFirst uses the node's resolver", citations
+    if set(fields.words(pod, "spec", "dnsConfig", "nameservers")) - _list_cluster_resolvers(case):
+        return ": it has custom nameservers", [citing.of_object(pod, "spec.dnsConfig")]
     return "", []
 
 
-def _asks_cluster(workload: Workload, pod: Object) -> str:
-    """What has the pod ask the cluster's DNS again.
+def _advise_cluster_dns(workload: Workload, pod: Object) -> str:
+    """Return the remedy that makes the pod use the cluster DNS.
 
     https://kubernetes.io/docs/concepts/services-networking/dns-pod-service/#pod-s-dns-policy
     """
-    host = fields.flag(pod, "spec", "hostNetwork")
-    policy = "ClusterFirstWithHostNet" if host else "ClusterFirst"
+    host_network = fields.flag(pod, "spec", "hostNetwork")
+    policy = "ClusterFirstWithHostNet" if host_network else "ClusterFirst"
     if fields.text(pod, "spec", "dnsPolicy") == policy:
         return Remedy(
-            f"Take the nameservers out of dnsConfig in the pod template of {workload.short}.", target=workload.short
+            f"Remove the nameservers from dnsConfig in the pod template of {workload.short}.", target=workload.short
         )
-    why = ": with hostNetwork, ClusterFirst means the resolver of the node" if host else ""
-    return Remedy(f"Set dnsPolicy: {policy} in the pod template of {workload.short}{why}.", target=workload.short)
+    reason = ": with hostNetwork, ClusterFirst uses the node's resolver" if host_network else ""
+    return Remedy(f"Set dnsPolicy: {policy} in the pod template of {workload.short}{reason}.", target=workload.short)
 
 
 @once
-def _cluster_resolvers(case: Case) -> frozenset[str]:
-    """The address of the cluster's DNS, and the one that node-local caches have by convention."""
-    found = (fields.text(s, "spec", "clusterIP") for s in case.services("kube-system") if fields.name(s) in NAMES)
-    return frozenset({"169.254.20.10", *found})
+def _list_cluster_resolvers(case: Case) -> frozenset[str]:
+    """Return the cluster DNS address and the conventional NodeLocal DNSCache address."""
+    cluster_ips = (fields.text(s, "spec", "clusterIP") for s in case.services("kube-system") if fields.name(s) in NAMES)
+    return frozenset({"169.254.20.10", *cluster_ips})
 
 
-def _by_spec(case: Case, silent: list[Workload]) -> Iterator[Finding]:
-    """Nobody's words were kept, but the pod's own: it asks another resolver, or its hosts file names a Service."""
+def _check_pod_specs(case: Case, workloads: list[Workload]) -> Iterator[Finding]:
+    """Check workloads without logged lookup errors for a custom resolver or a host alias that shadows a Service."""
     dns = cluster_dns(case)
-    for workload in (w for w in silent if w is not dns):  # which asks others by its nature
+    for workload in (w for w in workloads if w is not dns):  # the cluster DNS always uses upstream resolvers
         pod = workload.living[0]
-        sick = case.sick_of(workload)
-        odd, evidence = _own_resolver(case, pod)
-        host, confidence, words = "", 62, f"it does not ask the cluster's DNS{odd}"
-        if (shadowed := _shadowed(case, pod)) is not None:
+        unhealthy = case.sick_of(workload)
+        custom_resolver, evidence = _describe_custom_resolver(case, pod)
+        host, confidence, reason = "", 62, f"it does not use the cluster DNS{custom_resolver}"
+        if (shadowed := _find_shadowing_alias(case, pod)) is not None:
             host, evidence = shadowed
-            confidence, words = 74 + (10 if sick else 0), f"its hosts file gives Service {host} another address"
-        told_so = workload.recent_rollout and "network" in workload.changed(
+            confidence, reason = (
+                74 + (10 if unhealthy else 0),
+                f"its hosts file overrides the address of Service {host}",
+            )
+        network_changed = workload.recent_rollout and "network" in workload.changed(
             fields.text(pod, "spec", "containers", 0, "name")
         )
-        if host or (odd and (sick or (told_so and failing(case, workload) is not None))):
+        if host or (custom_resolver and (unhealthy or (network_changed and failing(case, workload) is not None))):
             yield of_workload(
                 Cause.DNS_RESOLUTION_FAILURE,
                 workload,
-                sick,
+                unhealthy,
                 confidence=confidence,
-                summary=f"{workload.ref} does not find Services by name: {words}",
+                summary=f"{workload.ref} cannot resolve Service names: {reason}",
                 evidence=evidence,
                 facts={
                     "host": host,
-                    "reason": words,
-                    "remedy": _asks_cluster(workload, pod)
+                    "reason": reason,
+                    "remedy": _advise_cluster_dns(workload, pod)
                     if shadowed is None
                     else Remedy(
-                        f"Take {host} out of hostAliases in the pod template of {workload.short}.",
+                        f"Remove {host} from hostAliases in the pod template of {workload.short}.",
                         target=workload.short,
                     ),
                 },
             )
 
 
-def _shadowed(case: Case, pod: Object) -> tuple[str, list[Citation]] | None:
-    place = fields.namespace(pod)
+def _find_shadowing_alias(case: Case, pod: Object) -> tuple[str, list[Citation]] | None:
+    namespace = fields.namespace(pod)
     for n, alias in enumerate(fields.items(pod, "spec", "hostAliases")):
         for host in fields.words(alias, "hostnames"):
-            service = case.service_at(Address(host.lower(), None), place) if not is_ip(host) else None
+            service = case.service_at(Address(host.lower(), None), namespace) if not is_ip(host) else None
             if service is None:
                 continue
-            real = {fields.text(service, "spec", "clusterIP")}
-            real |= {fields.text(p, "status", "podIP") for p in case.topology.pods_of(service)}
-            if fields.text(alias, "ip") not in real:
+            valid_ips = {fields.text(service, "spec", "clusterIP")}
+            valid_ips |= {fields.text(p, "status", "podIP") for p in case.topology.pods_of(service)}
+            if fields.text(alias, "ip") not in valid_ips:
                 return fields.name(service), [citing.of_object(pod, f"spec.hostAliases[{n}]")]
     return None
 
 
-def _down(case: Case) -> bool:
-    """Whether the cluster's DNS has no pod that serves: then nobody finds anything, be it a Service or not."""
+def _is_cluster_dns_down(case: Case) -> bool:
+    """Return True if the cluster DNS has no ready pod, so that both internal and external lookups fail."""
     dns = cluster_dns(case)
     return dns is not None and bool(dns.living) and not dns.ready
 
 
-def _dns_service(case: Case) -> TargetRef:
-    """The Service of the cluster's DNS; where it was not read, by the name that every distribution gives it."""
+def _find_dns_service(case: Case) -> TargetRef:
+    """Return the cluster DNS Service, defaulting to the conventional ``kube-dns`` if it was not collected."""
     for service in case.services("kube-system"):
         if {fields.name(service), fields.text(service, "metadata", "labels", "k8s-app")} & {*NAMES}:
             return target_of(service)
     return TargetRef(api_version="v1", kind="Service", namespace="kube-system", name="kube-dns")
 
 
-def _everywhere(case: Case, lost: list[_Lost]) -> Finding:
-    """What several suffer at once has one cause, whether or not the cluster's DNS was read."""
-    said = [c for found in lost for group in found.said.values() for c in group[-1:]]
-    cited = [citing.of_log(c.log, c.line) for c in said[:4]]
-    lost_names = sorted({name for found in lost for name in found.said})
-    names = ", ".join(lost_names[:4])
-    callers = frozenset(found.workload.ref for found in lost)
+def _report_cluster_failure(case: Case, affected: list[_LookupFailures]) -> Finding:
+    """Attribute concurrent lookup failures to the cluster DNS, even if its workload was not collected."""
+    errors = [c for failures in affected for group in failures.errors.values() for c in group[-1:]]
+    citations = [citing.of_log(c.log, c.line) for c in errors[:4]]
+    unresolved = sorted({name for failures in affected for name in failures.errors})
+    names = ", ".join(unresolved[:4])
+    callers = frozenset(failures.workload.ref for failures in affected)
     dns = cluster_dns(case)
-    if _down(case) or _own_trouble(case):  # whoever is not well since, whether or not his log was read
+    if _is_cluster_dns_down(case) or _find_coredns_errors(
+        case
+    ):  # include every unhealthy workload, with or without logs
         callers |= {workload.ref for workload, _ in case.sick if workload is not dns}
-    who = f"{len(lost)} workloads" if len(lost) > 1 else lost[0].workload.ref
-    words = f"{who} cannot resolve {names}" + ("" if _down(case) else f", {_which(len(lost_names))}")
+    subject = f"{len(affected)} workloads" if len(affected) > 1 else affected[0].workload.ref
+    summary = f"{subject} cannot resolve {names}" + (
+        "" if _is_cluster_dns_down(case) else f", {_describe_services(len(unresolved))}"
+    )
     if dns is None:
-        words += ": the cluster's DNS, whose workload was not seen, does not answer them"
+        summary += ": the cluster DNS, whose workload was not collected, does not respond"
         facts, service = (
-            {"reason": "ClusterDNS", "remedy": "Look at the cluster's DNS in kube-system."},
-            _dns_service(case),
+            {"reason": "ClusterDNS", "remedy": "Check the cluster DNS pods in kube-system."},
+            _find_dns_service(case),
         )
-        return Finding(Cause.DNS_RESOLUTION_FAILURE, service, 72, words, tuple(cited), facts, callers)
-    sick = [p for p in dns.pods if not pods.ready(p)]
-    last = [cited for pod in sick[:1] for cited in quote(case, pod, most=1, at_least=COMPLAINT)]
-    why = f"; it ends with: {message_of(last[0].value, 300)}" if last else ""
-    known = known_errors.first_of(known_errors.TELLING, last[0].value) if last else None
-    if known is None and (own := next(iter(_own_trouble(case)), None)) is not None:
-        known, last = own[0], [own[1]]
-        why = f"; it says: {gist(own[1].value, 300, about=known.said.re)}"
-    remedy = known.advice if known is not None else {"remedy": f"Make {dns.ref} answer again."}
+        return Finding(Cause.DNS_RESOLUTION_FAILURE, service, 72, summary, tuple(citations), facts, callers)
+    unhealthy = [p for p in dns.pods if not pods.ready(p)]
+    last = [citations for pod in unhealthy[:1] for citations in quote(case, pod, most=1, at_least=COMPLAINT)]
+    detail = f"; its last error is: {message_of(last[0].value, 300)}" if last else ""
+    known_error = known_errors.first_of(known_errors.TELLING, last[0].value) if last else None
+    if known_error is None and (dns_error := next(iter(_find_coredns_errors(case)), None)) is not None:
+        known_error, last = dns_error[0], [dns_error[1]]
+        detail = f"; it logs: {gist(dns_error[1].value, 300, about=known_error.said.re)}"
+    remedy = (
+        known_error.advice
+        if known_error is not None
+        else {"remedy": f"Check the pods and logs of {dns.ref} to restore DNS."}
+    )
     return Finding(
         Cause.DNS_RESOLUTION_FAILURE,
         dns.target,
-        90 if sick or not dns.ready or _own_trouble(case) else 70,
-        f"{words}: the cluster's DNS, {dns.ref}, does not answer them{why}",
-        (citing.of_object(dns.object, "status.readyReplicas"), *last, *cited),
+        90 if unhealthy or not dns.ready or _find_coredns_errors(case) else 70,
+        f"{summary}: the cluster DNS, {dns.ref}, does not respond{detail}",
+        (citing.of_object(dns.object, "status.readyReplicas"), *last, *citations),
         {"reason": "ClusterDNS", **remedy},
-        frozenset({dns.ref, *(reference(p) for p in sick)}) | callers,
+        frozenset({dns.ref, *(reference(p) for p in unhealthy)}) | callers,
         depends_on=frozenset({dns.ref}),
     )
 
 
-def _upstream(case: Case) -> Iterator[Finding]:
-    """The cluster's DNS says that whom it asks for names outside does not answer, and somebody needs such names."""
-    lost = {
+def _find_upstream_failures(case: Case) -> Iterator[Finding]:
+    """Yield a finding if the cluster DNS logs upstream timeouts while workloads fail to resolve external names."""
+    affected = {
         w.ref: c
         for w in case.workloads
         for c in case.complaints[w.ref]
         if c.of_name and is_outside(case, c.address.host)
     }
-    for workload in case.workloads if lost else ():
-        said = [(log, r.line) for log in case.listen_to(workload) for r in log.holding(("plugin/errors",))]
-        told = [(log, known) for log, line in said if (known := known_errors.first_of(_UPSTREAM, line)) is not None]
-        if len(told) >= _OFTEN:
-            log, known = told[-1]
+    for workload in case.workloads if affected else ():
+        error_lines = [(log, r.line) for log in case.listen_to(workload) for r in log.holding(("plugin/errors",))]
+        matches = [
+            (log, known_error)
+            for log, line in error_lines
+            if (known_error := known_errors.first_of(_UPSTREAM_ERRORS, line)) is not None
+        ]
+        if len(matches) >= _MIN_ERRORS:
+            log, known_error = matches[-1]
             yield Finding(
                 Cause.DNS_RESOLUTION_FAILURE,
                 workload.target,
-                _UNHEARD if case.sick_of(workload) else 92,
-                f"{workload.ref} gets no answer from {known.named}, which it asks for names outside of the cluster",
-                (citing.of_log(log.log, known.said.string), *(citing.of_log(c.log, c.line) for c in lost.values())),
-                {"reason": "Upstream", **known.advice},
-                frozenset({workload.ref, *lost}),
+                _UNHEALTHY_RESOLVER_CONFIDENCE if case.sick_of(workload) else 92,
+                f"{workload.ref} gets no response from {known_error.named}, its upstream resolver for external names",
+                (
+                    citing.of_log(log.log, known_error.said.string),
+                    *(citing.of_log(c.log, c.line) for c in affected.values()),
+                ),
+                {"reason": "Upstream", **known_error.advice},
+                frozenset({workload.ref, *affected}),
             )
 
 
-_UNHEARD = 60
-"""Whoever is not well himself may not hear the answer."""
-_UPSTREAM = [error for error in known_errors.ALL if error.name == "UpstreamSilent"]
-_OWN = [error for error in known_errors.ALL if error.system == "coredns" and error not in _UPSTREAM]
+_UNHEALTHY_RESOLVER_CONFIDENCE = 60
+"""An unhealthy DNS pod may itself be the reason that responses are lost."""
+_UPSTREAM_ERRORS = [error for error in known_errors.ALL if error.name == "UpstreamSilent"]
+_COREDNS_ERRORS = [error for error in known_errors.ALL if error.system == "coredns" and error not in _UPSTREAM_ERRORS]
 
 
 @once
-def _own_trouble(case: Case) -> Iterator[tuple[known_errors.Told, Citation]]:
-    """Why the cluster's DNS, though it runs, does not know Services, in its own words."""
+def _find_coredns_errors(case: Case) -> Iterator[tuple[known_errors.Told, Citation]]:
+    """Yield recent known errors in the cluster DNS log that explain why it cannot resolve Services."""
     dns = cluster_dns(case)
-    for listened in case.listen_to(dns) if dns is not None else ():
-        for remark in reversed(list(listened.holding([text for error in _OWN for text in error.phrases.texts]))):
-            told = known_errors.first_of(_OWN, remark.line)
-            if told is not None and not listened.log.previous and listened.recency(remark.last) >= LATELY:
-                yield told, citing.of_log(listened.log, remark.line)
+    for indexed_log in case.listen_to(dns) if dns is not None else ():
+        for line_group in reversed(
+            list(indexed_log.holding([text for error in _COREDNS_ERRORS for text in error.phrases.texts]))
+        ):
+            known_error = known_errors.first_of(_COREDNS_ERRORS, line_group.line)
+            if (
+                known_error is not None
+                and not indexed_log.log.previous
+                and indexed_log.recency(line_group.last) >= LATELY
+            ):
+                yield known_error, citing.of_log(indexed_log.log, line_group.line)
 
 
-def _searched(case: Case) -> Iterator[Finding]:
-    """Lookups of outside names with the cluster's search domains behind them time out: each costs as many as there are.
+def _find_search_domain_failures(case: Case) -> Iterator[Finding]:
+    """Yield findings for failed lookups of external names with cluster search domains appended.
 
-    A name with fewer dots than ``ndots`` (5) is tried with every search domain first.
+    A name with fewer dots than ``ndots`` (5) is tried with every search domain first, at one query per domain.
     """
     for workload in case.workloads:
-        late: list[Complaint] = []
-        for complaint in case.complaints[workload.ref]:
-            host, inside, rest = complaint.address.host.partition(f".{workload.namespace}.svc.")
-            if inside and rest and "." in host and complaint.of_name and is_outside(case, host):
-                late.append(complaint)
-        if len(late) < _OFTEN or max(c.at for c in late) < NOW:
+        errors: list[Complaint] = []
+        for error in case.complaints[workload.ref]:
+            host, suffix, rest = error.address.host.partition(f".{workload.namespace}.svc.")
+            if suffix and rest and "." in host and error.of_name and is_outside(case, host):
+                errors.append(error)
+        if len(errors) < _MIN_ERRORS or max(c.at for c in errors) < NOW:
             continue
-        host = late[-1].address.host
+        host = errors[-1].address.host
         yield of_workload(
             Cause.DNS_RESOLUTION_FAILURE,
             workload,
             case.sick_of(workload),
             confidence=56,
-            summary=f"{workload.ref} looks up outside names with the search domains of the cluster, in vain: "
-            f"{host}; a lower ndots in its dnsConfig, or a dot at the end of the name, spares those lookups",
-            evidence=[citing.of_log(c.log, c.line) for c in late[-3:]],
+            summary=(
+                f"{workload.ref} fails to look up external names with the cluster's search domains appended: {host}; "
+                "a lower ndots in its dnsConfig, or a trailing dot on the name, avoids those lookups"
+            ),
+            evidence=[citing.of_log(c.log, c.line) for c in errors[-3:]],
             facts={"host": host, "reason": "SearchDomains"},
         )
 
 
-def _missing(case: Case) -> Iterator[Finding]:
-    """A workload that others look up by name, and that has no Service."""
+def _find_missing_services(case: Case) -> Iterator[Finding]:
+    """Yield a finding per workload that clients look up by name but that has no Service of that name."""
     by_name = {(w.namespace, w.name): w for w in case.workloads if all_read(case.evidence, kinds.SERVICE, w.namespace)}
-    done: set[str] = set()
+    reported: set[str] = set()
     for caller in case.workloads:
-        for complaint in case.complaints[caller.ref]:
-            name, _, place = complaint.address.host.partition(".")
-            meant = by_name.get((place.partition(".")[0] or caller.namespace, name))
-            if meant is None or meant is caller or meant.ref in done or not complaint.of_name:
+        for error in case.complaints[caller.ref]:
+            name, _, namespace = error.address.host.partition(".")
+            callee = by_name.get((namespace.partition(".")[0] or caller.namespace, name))
+            if callee is None or callee is caller or callee.ref in reported or not error.of_name:
                 continue
-            if any(case.service_at(a, caller.namespace) for a in (complaint.address, Address(name, None))):
+            if any(case.service_at(a, caller.namespace) for a in (error.address, Address(name, None))):
                 continue
-            done.add(meant.ref)
-            others = [s for s in case.services(meant.namespace) if behind_service(case, s) is meant]
-            gone = deleted(case, meant.namespace, name)
-            leads = f"; Service {fields.name(others[0])} leads there" if others else ""
-            since = f": it was deleted at {gone[0]:%H:%M} UTC" if gone is not None else ""
-            remedy = restoring(case, meant, name, gone[1] if gone is not None else None)
-            if others and gone is None:
-                remedy = f"Create a Service {name} for {meant.short}, or have callers ask for {fields.name(others[0])}."
-            found = of_workload(
+            reported.add(callee.ref)
+            other_services = [s for s in case.services(callee.namespace) if behind_service(case, s) is callee]
+            deletion = deleted(case, callee.namespace, name)
+            service_note = f"; Service {fields.name(other_services[0])} selects that workload" if other_services else ""
+            deletion_note = f": it was deleted at {deletion[0]:%H:%M} UTC" if deletion is not None else ""
+            remedy = restoring(case, callee, name, deletion[1] if deletion is not None else None)
+            if other_services and deletion is None:
+                remedy = (
+                    f"Create a Service {name} for {callee.short}, or point the clients at "
+                    f"{fields.name(other_services[0])}."
+                )
+            finding = of_workload(
                 Cause.DNS_RESOLUTION_FAILURE,
-                meant,
+                callee,
                 confidence=84,
-                summary=f"{caller.ref} looks up {name}, but no Service has that name{since}{leads}",
-                evidence=[citing.of_log(complaint.log, complaint.line)],
+                summary=f"{caller.ref} looks up {name}, but no Service has that name{deletion_note}{service_note}",
+                evidence=[citing.of_log(error.log, error.line)],
                 facts={"host": name, "reason": "ServiceMissing", "remedy": remedy},
-                about=[caller, *others[:1]],
+                about=[caller, *other_services[:1]],
             )
-            yield replace(found, object=target_of(others[0])) if others else found  # it is the name that is wrong
+            yield (
+                replace(finding, object=target_of(other_services[0])) if other_services else finding
+            )  # the Service is misnamed

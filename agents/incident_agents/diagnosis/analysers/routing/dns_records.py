@@ -1,4 +1,4 @@
-"""A host of this cluster whose DNS record ExternalDNS leaves alone, because another one made it.
+"""Conflicts between ExternalDNS instances over the ownership of DNS records.
 
 https://kubernetes-sigs.github.io/external-dns/latest/docs/registry/txt/
 """
@@ -28,62 +28,76 @@ _HOSTNAME = "external-dns.alpha.kubernetes.io/hostname"
 
 
 def owned_elsewhere(case: Case) -> Iterator[Finding]:
-    """One finding for each object whose host is affected; records of other clusters in the same zone are none."""
-    hosts = _hosts(case)
-    done: set[str] = set()
+    """Yield a finding per object whose DNS record has another owner. Hosts of other clusters are ignored."""
+    hosts = _index_by_hostname(case)
+    reported: set[str] = set()
     for log in case.evidence.logs if hosts else ():
-        listened = case.listen(log)
-        for remark in listened.holding(("because owner id does not match",)):
-            skipped = _SKIPPED.search(remark.line)
+        indexed_log = case.listen(log)
+        for line_group in indexed_log.holding(("because owner id does not match",)):
+            skipped = _SKIPPED.search(line_group.line)
             obj = hosts.get(skipped["host"].rstrip(".").lower()) if skipped is not None else None
-            if skipped is None or obj is None or listened.recency(remark.last) < LATELY or fields.name(obj) in done:
+            if (
+                skipped is None
+                or obj is None
+                or indexed_log.recency(line_group.last) < LATELY
+                or fields.name(obj) in reported
+            ):
                 continue
-            done.add(fields.name(obj))
-            host, other, own = skipped["host"], skipped["found"], skipped["required"]
+            reported.add(fields.name(obj))
+            host, record_owner, local_owner = skipped["host"], skipped["found"], skipped["required"]
             yield of_object(
                 Cause.GATEWAY_MISROUTED,
                 obj,
                 confidence=84,
-                summary=f"the DNS record of {host} keeps its old address: it belongs to another ExternalDNS (owner "
-                f"{other}), "
-                f"and this one ({own}) leaves it alone",
-                evidence=[citing.of_log(log, remark.line)],
+                summary=(
+                    f"the DNS record of {host} keeps its old address: it belongs to another ExternalDNS (owner "
+                    f"{record_owner}), so this instance ({local_owner}) skips it"
+                ),
+                evidence=[citing.of_log(log, line_group.line)],
                 facts={
                     "route": host,
-                    "remedy": f"If {other} is gone, hand its records over: write owner={own} into their TXT "
-                    "records, or start "
-                    f"ExternalDNS with --txt-owner-id={other}.",
-                    "avoid": "deleting the Ingress or the Service: the record stays as it is",
+                    "remedy": (
+                        f"If {record_owner} no longer exists, take over its records: set owner={local_owner} in "
+                        f"their TXT records, or start ExternalDNS with --txt-owner-id={record_owner}."
+                    ),
+                    "avoid": "deleting the Ingress or the Service: that does not update the record",
                 },
             )
 
 
 def rivals(case: Case) -> Iterator[Finding]:
-    """Two of one owner in one zone that see different objects: each deletes the records that the other makes.
+    """Yield findings for ExternalDNS instances that share an owner ID and zone, and so delete each other's records.
 
     https://kubernetes-sigs.github.io/external-dns/latest/docs/registry/txt/
     """
-    known = [(w, _options(w)) for w in case.workloads if w.living and _IMAGE.search(w.image)]
-    for n, (one, own) in enumerate(known):
-        for other, its in known[n + 1 :]:
-            alike = all(own.get(key, usual) == its.get(key, usual) for key, usual in _USUAL.items())
-            apart = any(own.get(key) and its.get(key) and own[key] != its[key] for key in _ZONES)
-            if not alike or apart or own == its or own.get("policy", "sync") != "sync":
+    instances = [(w, _parse_flags(w)) for w in case.workloads if w.living and _IMAGE.search(w.image)]
+    for n, (instance, flags) in enumerate(instances):
+        for other, other_flags in instances[n + 1 :]:
+            same_owner = all(
+                flags.get(key, default) == other_flags.get(key, default)
+                for key, default in _OWNER_FLAG_DEFAULTS.items()
+            )
+            different_zones = any(
+                flags.get(key) and other_flags.get(key) and flags[key] != other_flags[key] for key in _ZONE_FLAGS
+            )
+            if not same_owner or different_zones or flags == other_flags or flags.get("policy", "sync") != "sync":
                 continue
-            newer, older = sorted((one, other), key=lambda w: str(fields.created(w.object)), reverse=True)
-            owner = own.get("txt-owner-id", "default")
+            newer, older = sorted((instance, other), key=lambda w: str(fields.created(w.object)), reverse=True)
+            owner = flags.get("txt-owner-id", "default")
             yield of_object(
                 Cause.GATEWAY_MISROUTED,
                 newer.object,
                 confidence=90 if unexplained(case) else 56,
-                summary=f"{newer.ref} and {older.ref} keep records in one zone with the same owner id ({owner}), and "
-                "each deletes what the other makes",
+                summary=(
+                    f"{newer.ref} and {older.ref} manage one zone with the same owner id ({owner}) and delete each "
+                    "other's records"
+                ),
                 evidence=[citing.of_object(w.object, "spec.template.spec.containers") for w in (newer, older)],
                 facts={
                     "route": owner,
                     "remedy": Remedy(
-                        f"Give {newer.short} in {newer.namespace} a --txt-owner-id of its own; "
-                        "until then set --policy=upsert-only there.",
+                        f"Give {newer.short} in {newer.namespace} a unique --txt-owner-id. Until then, run it with "
+                        "--policy=upsert-only.",
                         target=newer.short,
                     ),
                 },
@@ -92,25 +106,25 @@ def rivals(case: Case) -> Iterator[Finding]:
 
 
 _IMAGE = re.compile(r"(?:^|/)external-dns(?:[:@]|$)")
-_ZONES = ("domain-filter", "zone-id-filter")
-_USUAL = {"provider": "", "txt-owner-id": "default", "registry": "txt"}
-"""What must be the same, and what it is where nothing is said."""
+_ZONE_FLAGS = ("domain-filter", "zone-id-filter")
+_OWNER_FLAG_DEFAULTS = {"provider": "", "txt-owner-id": "default", "registry": "txt"}
+"""The flags that must be equal for a conflict, with their defaults."""
 
 
-def _options(workload: Workload) -> dict[str, str]:
-    spec = fields.items(workload.living[0], "spec", "containers")[:1]
-    pairs = (arg.lstrip("-").partition("=") for one in spec for arg in fields.words(one, "args"))
+def _parse_flags(workload: Workload) -> dict[str, str]:
+    containers = fields.items(workload.living[0], "spec", "containers")[:1]
+    pairs = (arg.lstrip("-").partition("=") for container in containers for arg in fields.words(container, "args"))
     return {name: value for name, _, value in pairs}
 
 
-def _hosts(case: Case) -> dict[str, Object]:
-    """What leads in from outside, by its hosts."""
-    found: dict[str, Object] = {}
+def _index_by_hostname(case: Case) -> dict[str, Object]:
+    """Map each external hostname to the Ingress, HTTPRoute or Service that declares it."""
+    by_host: dict[str, Object] = {}
     for ingress in case.evidence.of(kinds.INGRESS):
-        found |= {fields.text(rule, "host").lower(): ingress for rule in fields.items(ingress, "spec", "rules")}
+        by_host |= {fields.text(rule, "host").lower(): ingress for rule in fields.items(ingress, "spec", "rules")}
     for route in case.evidence.of(kinds.HTTP_ROUTE):
-        found |= dict.fromkeys((host.lower() for host in fields.words(route, "spec", "hostnames")), route)
+        by_host |= dict.fromkeys((host.lower() for host in fields.words(route, "spec", "hostnames")), route)
     for service in case.evidence.of(kinds.SERVICE):
-        named = fields.strings(service, "metadata", "annotations").get(_HOSTNAME, "")
-        found |= dict.fromkeys((host.strip().lower() for host in named.split(",") if host.strip()), service)
-    return {host: obj for host, obj in found.items() if host}
+        hostnames = fields.strings(service, "metadata", "annotations").get(_HOSTNAME, "")
+        by_host |= dict.fromkeys((host.strip().lower() for host in hostnames.split(",") if host.strip()), service)
+    return {host: obj for host, obj in by_host.items() if host}

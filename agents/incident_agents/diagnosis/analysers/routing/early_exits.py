@@ -1,5 +1,4 @@
-"""A burst of errors at each release: pods close their port as soon as they are told to end, and are asked for some more
-seconds, until everybody in front has learned that they go.
+"""Errors spike during rollouts because pods stop listening on SIGTERM before load balancers deregister them.
 
 https://kubernetes.io/docs/tutorials/services/pods-and-endpoint-termination-flow/
 """
@@ -23,85 +22,91 @@ from incident_commander.evidence.evidence import Log, Note
 from incident_commander.evidence.logs.times import time_in
 from incident_commander.evidence.trim import event_time
 
-_FAILED = re.compile(r"(?<![\w.:/-])50[234](?![\w.:/-])|Connection refused\) while connecting to upstream")
-_PIECES = ("502", "503", "504", "connecting to upstream")
-_LEARNED = timedelta(seconds=30)
-"""Until then load balancers may send requests to a pod that goes."""
+_GATEWAY_ERROR = re.compile(r"(?<![\w.:/-])50[234](?![\w.:/-])|Connection refused\) while connecting to upstream")
+_ERROR_KEYWORDS = ("502", "503", "504", "connecting to upstream")
+_DEREGISTRATION_DELAY = timedelta(seconds=30)
+"""How long load balancers may keep sending requests to a terminating pod."""
 _OFTEN = 3
-_SURE = 78
+_CONFIDENCE = 78
 
 
 def ended_early(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that is well but for the seconds in which its pods were replaced."""
-    failed: Sequence[tuple[datetime, str, Citation]] | None = None
+    """Yield a finding per healthy workload whose requests failed while its pods were being replaced."""
+    failures: Sequence[tuple[datetime, str, Citation]] | None = None
     for workload in case.workloads:
-        ends = _ends(case, workload) if workload.ready and not case.sick_of(workload) and not _waits(workload) else []
-        if not ends:
+        terminations = (
+            _list_terminations(case, workload)
+            if workload.ready and not case.sick_of(workload) and not _has_pre_stop_hook(workload)
+            else []
+        )
+        if not terminations:
             continue
-        failed = [*_failed(case)] if failed is None else failed
-        names = {name for name, _ in ends} | _upstreams(case, workload)
-        lost = [
-            cited
-            for at, line, cited in failed
-            if any(timedelta(0) <= at - end <= _LEARNED for _, end in ends) and any(name in line for name in names)
+        failures = [*_list_failed_requests(case)] if failures is None else failures
+        names = {name for name, _ in terminations} | _list_upstream_prefixes(case, workload)
+        dropped = [
+            citation
+            for at, line, citation in failures
+            if any(timedelta(0) <= at - end <= _DEREGISTRATION_DELAY for _, end in terminations)
+            and any(name in line for name in names)
         ]
-        if len(lost) >= _OFTEN:
-            yield _finding(workload, lost)
+        if len(dropped) >= _OFTEN:
+            yield _build_finding(workload, dropped)
 
 
-def _ends(case: Case, workload: Workload) -> list[tuple[str, datetime]]:
-    """Its pods that were told to end, and are gone."""
-    living = {fields.name(pod) for pod in workload.pods}
-    found = []
+def _list_terminations(case: Case, workload: Workload) -> list[tuple[str, datetime]]:
+    """Return the name and termination time of each pod of the workload that no longer exists."""
+    existing = {fields.name(pod) for pod in workload.pods}
+    terminations = []
     for event in case.evidence.of(kinds.EVENT) if workload.kind == "Deployment" else ():
         pod = fields.text(event, "involvedObject", "name")
         at = fields.parse_moment(event_time(event)) if fields.text(event, "reason") == "Killing" else None
-        own = pod.rsplit("-", 2)[0] == workload.name and fields.namespace(event) == workload.namespace
-        if at is not None and own and pod not in living:
-            found.append((pod, at))
-    return found
+        is_owned = pod.rsplit("-", 2)[0] == workload.name and fields.namespace(event) == workload.namespace
+        if at is not None and is_owned and pod not in existing:
+            terminations.append((pod, at))
+    return terminations
 
 
-def _waits(workload: Workload) -> bool:
-    """Whether somebody has thought of it."""
+def _has_pre_stop_hook(workload: Workload) -> bool:
+    """Return True if any container of the workload has a preStop hook."""
     spec = fields.mapping(workload.object, "spec", "template", "spec")
-    return any(fields.mapping(one, "lifecycle", "preStop") for one in fields.items(spec, "containers"))
+    return any(fields.mapping(container, "lifecycle", "preStop") for container in fields.items(spec, "containers"))
 
 
-def _upstreams(case: Case, workload: Workload) -> set[str]:
-    """Its Services behind an Ingress, as ingress-nginx writes them: ``[NAMESPACE-SERVICE-``."""
-    own = (s for s in case.services(workload.namespace) if case.is_behind(workload, s))
-    return {f"[{workload.namespace}-{fields.name(s)}-" for s in own if any(True for _ in leading_to(case, s))}
+def _list_upstream_prefixes(case: Case, workload: Workload) -> set[str]:
+    """Return the workload's upstream names as ingress-nginx logs them: ``[NAMESPACE-SERVICE-``."""
+    services = (s for s in case.services(workload.namespace) if case.is_behind(workload, s))
+    return {f"[{workload.namespace}-{fields.name(s)}-" for s in services if any(True for _ in leading_to(case, s))}
 
 
-def _failed(case: Case) -> Iterator[tuple[datetime, str, Citation]]:
-    """Requests that met nobody, by the logs of those in front, and by what somebody saved of theirs."""
+def _list_failed_requests(case: Case) -> Iterator[tuple[datetime, str, Citation]]:
+    """Yield the time, line and citation of each gateway error in the logs and pasted notes."""
     sources: Sequence[Log | Note] = (*case.evidence.logs, *case.evidence.notes)
     for source in sources:
         for line in source.lines:
-            if not any(piece in line for piece in _PIECES) or not _FAILED.search(line):
+            if not any(keyword in line for keyword in _ERROR_KEYWORDS) or not _GATEWAY_ERROR.search(line):
                 continue
             at = time_in(line[:200].encode("utf-8", "replace"))
             if at is not None:
-                cited = citing.of_log(source, line) if isinstance(source, Log) else citing.of_note(source, line)
-                yield at, line, cited
+                citation = citing.of_log(source, line) if isinstance(source, Log) else citing.of_note(source, line)
+                yield at, line, citation
 
 
-def _finding(workload: Workload, lost: Sequence[Citation]) -> Finding:
+def _build_finding(workload: Workload, dropped: Sequence[Citation]) -> Finding:
     return of_workload(
         Cause.GATEWAY_MISROUTED,
         workload,
-        confidence=_SURE,
-        summary=f"pods of {workload.ref} close their port as soon as they are told to end (SIGTERM), and are still "
-        f"sent requests for some seconds: {len(lost)} failed while they were replaced",
-        evidence=[*lost[:3], citing.of_object(workload.object, "spec.template.spec.containers")],
+        confidence=_CONFIDENCE,
+        summary=(
+            f"pods of {workload.ref} stop listening on SIGTERM but receive traffic for a few more seconds: "
+            f"{len(dropped)} requests failed during pod replacement"
+        ),
+        evidence=[*dropped[:3], citing.of_object(workload.object, "spec.template.spec.containers")],
         facts={
             "remedy": Remedy(
-                "Have pods serve on until everybody has learned that they go: a preStop "
-                "hook that sleeps 15 s, below terminationGracePeriodSeconds, in the "
-                f"template of {workload.short}.",
+                "Add a preStop hook that sleeps 15 s (less than terminationGracePeriodSeconds) to the pod template "
+                f"of {workload.short}, so that pods keep serving until they are deregistered.",
                 target=workload.short,
             ),
-            "avoid": "a rollback: it replaces all pods once more, with the same errors",
+            "avoid": "rolling back: it replaces all pods again and causes the same errors",
         },
     )

@@ -1,4 +1,4 @@
-"""A Service listens or leads elsewhere since an edit, and its callers are not well: told without anybody's log."""
+"""Detection, without logs, of callers that are unhealthy after an edit to a Service's ports."""
 
 from __future__ import annotations
 
@@ -22,46 +22,58 @@ from incident_commander.ports import Object
 
 
 def led_away(case: Case, service: Object, port: dict[str, Any], offered: Collection[int | str]) -> list[Workload]:
-    """Who calls a port and suffers now, where it led to one that the pods declare before an edit."""
-    then = (p for before in _before(case, service) for p in fields.items(before, "spec", "ports"))
-    led = {p.get("targetPort", p.get("port")) for p in then if p.get("port") == port.get("port")}
-    behind = behind_service(case, service)
-    if behind is None or not led & {*offered}:
+    """Return the unhealthy callers of a Service port whose targetPort was valid before an edit."""
+    old_ports = (p for before in _list_previous_versions(case, service) for p in fields.items(before, "spec", "ports"))
+    old_targets = {p.get("targetPort", p.get("port")) for p in old_ports if p.get("port") == port.get("port")}
+    backend = behind_service(case, service)
+    if backend is None or not old_targets & {*offered}:
         return []
-    known = [caller for caller in case.workloads if behind.ref in calls(case)[caller.ref] and case.sick_of(caller)]
-    return known or cut_off(case, service)
+    callers = [caller for caller in case.workloads if backend.ref in calls(case)[caller.ref] and case.sick_of(caller)]
+    return callers or cut_off(case, service)
 
 
 def cut_off(case: Case, service: Object) -> list[Workload]:
-    """Who is presumed to call it, by the time of its last edit."""
+    """Return the Service's presumed callers, inferred from the time of its last edit."""
     edit = last_alteration(service)
     return presumed_callers(case, fields.namespace(service), edit.at if edit is not None else None)
 
 
 @once
 def left_at_port(case: Case, service: Object) -> list[tuple[Workload, int]]:
-    """Who suffers, and was given a port that it offered before an edit; nobody where another has moved on with it."""
-    then = {
-        fields.integer(p, "port") for before in _before(case, service) for p in fields.items(before, "spec", "ports")
+    """Return the unhealthy callers of a port that an edit removed, unless any caller already uses a new port."""
+    old_ports = {
+        fields.integer(p, "port")
+        for before in _list_previous_versions(case, service)
+        for p in fields.items(before, "spec", "ports")
     }
-    now = {*ports_of(service)}
-    given = _asked(case, service) if then - now else []
-    if any(port in now - then for _, port in given):
+    current_ports = {*ports_of(service)}
+    caller_ports = _list_caller_ports(case, service) if old_ports - current_ports else []
+    if any(port in current_ports - old_ports for _, port in caller_ports):
         return []
-    left = ((caller, port) for caller, port in given if port in then - now and case.sick_of(caller))
-    # A release may bring an old address back.
-    return [(caller, port) for caller, port in left if not caller.recent_release]
+    stranded = (
+        (caller, port) for caller, port in caller_ports if port in old_ports - current_ports and case.sick_of(caller)
+    )
+    # A caller's own rollout may have reintroduced an old address.
+    return [(caller, port) for caller, port in stranded if not caller.recent_release]
 
 
-def _asked(case: Case, service: Object) -> list[tuple[Workload, int]]:
-    """Who calls it at which port, by settings, scripts and complaints."""
-    named = ((w, one) for w in case.workloads for one in scripted(case, w) if one.host.startswith(fields.name(service)))
-    written = [(w, one.port) for w, one in named if case.service_at(one, w.namespace) is service]
-    heard = [(w, asked_port(said)) for w, said in case.complaints_about.get(reference(service), ())]
-    return [(w, port) for w, port in (*ports_given(case, service), *written, *heard) if port is not None]
+def _list_caller_ports(case: Case, service: Object) -> list[tuple[Workload, int]]:
+    """Return each caller of the Service and the port it uses, from configuration, scripts and error logs."""
+    candidates = (
+        (w, address)
+        for w in case.workloads
+        for address in scripted(case, w)
+        if address.host.startswith(fields.name(service))
+    )
+    from_scripts = [(w, address.port) for w, address in candidates if case.service_at(address, w.namespace) is service]
+    from_logs = [(w, asked_port(error)) for w, error in case.complaints_about.get(reference(service), ())]
+    return [(w, port) for w, port in (*ports_given(case, service), *from_scripts, *from_logs) if port is not None]
 
 
-def _before(case: Case, service: Object) -> list[Object]:
-    """What was applied, and what the journal of changes remembers: kubectl apply may be what changed it."""
-    known = versions_of(case.evidence.versions, kinds.SERVICE, fields.namespace(service), fields.name(service))
-    return [applied(service), *(version.content or {} for version in known[1:2])]
+def _list_previous_versions(case: Case, service: Object) -> list[Object]:
+    """Return the Service's last-applied configuration and its previous version in the change journal.
+
+    The journal is needed because kubectl apply may have made the change.
+    """
+    versions = versions_of(case.evidence.versions, kinds.SERVICE, fields.namespace(service), fields.name(service))
+    return [applied(service), *(version.content or {} for version in versions[1:2])]

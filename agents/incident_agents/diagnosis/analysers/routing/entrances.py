@@ -1,4 +1,4 @@
-"""Nobody serves an Ingress, or a Service gets no load balancer: its controller says why, or there is none.
+"""An Ingress is not served, or a Service has no load balancer, because its controller fails or is missing.
 
 Controllers: https://kubernetes-sigs.github.io/aws-load-balancer-controller, https://cloud.google.com/kubernetes-engine
 (Ingress), https://cloud-provider-azure.sigs.k8s.io, https://metallb.io
@@ -27,297 +27,368 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 from incident_commander.ports import Object
 
-_REFUSED, _UNSERVED, _UNASKED, _MISSED = 82, 74, 62, 44
-"""Its controller complains; nobody serves it since it was made, lately; it never was, and is a gateway's that nobody
-reaches; or nobody has missed it."""
-_PATIENCE, _NEW = timedelta(minutes=5), timedelta(days=3)
-_COMPLAINTS = re.compile(
+_ERROR_CONFIDENCE, _UNSERVED_CONFIDENCE, _NO_TRAFFIC_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 82, 74, 62, 44
+"""Confidence for a controller error, a recent unserved object, a gateway without traffic, and no visible impact."""
+_PROVISIONING_TIMEOUT, _MAX_RECENT_AGE = timedelta(minutes=5), timedelta(days=3)
+_WARNING_REASONS = re.compile(
     r"SyncLoadBalancerFailed|Failed(Build|Deploy)Model|Failed\w*|Sync|Translate|AllocationFailed|Rejected|BadConfig|"
     r"\w*Error|Unhealthy\w*|UpdateLoadBalancerFailed"
 )
-"""Reasons of warnings about entrances."""
+"""Reasons of Warning events from ingress and load balancer controllers."""
 
 
 def unserved(case: Case) -> Iterator[Finding]:
-    """One finding for each Ingress and each Service of type LoadBalancer."""
+    """Yield a finding per Ingress or LoadBalancer Service that is not served."""
     for service in case.evidence.of(kinds.SERVICE):
-        if fields.text(service, "spec", "type") == "LoadBalancer" and (found := _balancer(case, service)) is not None:
-            yield found
+        if (
+            fields.text(service, "spec", "type") == "LoadBalancer"
+            and (finding := _check_load_balancer(case, service)) is not None
+        ):
+            yield finding
     for ingress in case.evidence.of(kinds.INGRESS):
-        if (found := _ingress(case, ingress)) is not None:
-            yield found
+        if (finding := _check_ingress(case, ingress)) is not None:
+            yield finding
 
 
-def _served(obj: Object) -> bool:
+def _has_address(obj: Object) -> bool:
     return bool(fields.items(obj, "status", "loadBalancer", "ingress"))
 
 
-def _said(case: Case, obj: Object) -> tuple[str, Citation] | None:
-    """What its controller cannot do, by its log, else by its warnings."""
-    for one in logged_about(case, obj):
-        return innermost(one.error), one.cited
+def _find_controller_error(case: Case, obj: Object) -> tuple[str, Citation] | None:
+    """Return the controller's error about the object, from its log or else from a Warning event."""
+    for entry in logged_about(case, obj):
+        return innermost(entry.error), entry.cited
     for event in case.events(obj):
-        if event.get("type") == "Warning" and _COMPLAINTS.fullmatch(fields.text(event, "reason")):
+        if event.get("type") == "Warning" and _WARNING_REASONS.fullmatch(fields.text(event, "reason")):
             return innermost(fields.text(event, "message")), citing.of_event(event)
     return None
 
 
-def _balancer(case: Case, service: Object) -> Finding | None:
-    for cause in (_announced_nowhere, _without_pool, _unannounced, _behind_excluded):
-        if (found := cause(case, service)) is not None:
-            return found
-    said = _said(case, service)
-    made = fields.created(service)
-    waits = "loadBalancer" in fields.mapping(service, "status") and made is not None and case.now - made > _PATIENCE
-    if said is None and (_served(service) or not waits):
+def _check_load_balancer(case: Case, service: Object) -> Finding | None:
+    for check in (
+        _find_all_nodes_excluded,
+        _find_missing_pool,
+        _find_missing_advertisement,
+        _find_pods_on_excluded_nodes,
+    ):
+        if (finding := check(case, service)) is not None:
+            return finding
+    error = _find_controller_error(case, service)
+    created_at = fields.created(service)
+    is_overdue = (
+        "loadBalancer" in fields.mapping(service, "status")
+        and created_at is not None
+        and case.now - created_at > _PROVISIONING_TIMEOUT
+    )
+    if error is None and (_has_address(service) or not is_overdue):
         return None
     name = fields.name(service)
-    if said is not None:
-        helps = tools.advice("LoadBalancer", service, said[0]) or {"remedy": f"Mend what its message says: {said[0]}"}
-        return _finding(case, service, f"gets no load balancer as it is wanted: {said[0]}", _REFUSED, [said[1]], helps)
+    if error is not None:
+        advice = tools.advice("LoadBalancer", service, error[0]) or {
+            "remedy": f"Fix the error that the controller reports: {error[0]}"
+        }
+        return _build_finding(
+            case, service, f"cannot get the requested load balancer: {error[0]}", _ERROR_CONFIDENCE, [error[1]], advice
+        )
     remedy = Remedy(
-        explanation="Nothing here makes load balancers:",
-        action="install one (MetalLB on own machines, else the cloud's controller), or set type "
-        f"NodePort for Service {name}.",
+        explanation="The cluster has no load balancer controller.",
+        action=(
+            "Install one (MetalLB on bare metal, otherwise the cloud provider's controller), or set type NodePort "
+            f"on Service {name}."
+        ),
     )
-    sure = (
-        _UNSERVED if made is not None and case.now - made <= _NEW else _UNASKED if _unasked(case, service) else _MISSED
+    confidence = (
+        _UNSERVED_CONFIDENCE
+        if created_at is not None and case.now - created_at <= _MAX_RECENT_AGE
+        else _NO_TRAFFIC_CONFIDENCE
+        if _is_gateway_without_traffic(case, service)
+        else _NO_IMPACT_CONFIDENCE
     )
     if case.evidence.pasted and case.sick:
-        sure = _MISSED  # many clusters have nobody who makes any: what does not run was meant
-    if makers := responsible(case, fields.text(service, "spec", "loadBalancerClass") or BALANCER):
-        remedy = f"See why {makers[0].ref} passes it over: its log, its rights, and spec.loadBalancerClass of {name}."
-    cited = citing.of_object(service, "status.loadBalancer")
-    return _finding(
-        case, service, "waits for a load balancer, and no controller says a word", sure, [cited], {"remedy": remedy}
+        confidence = _NO_IMPACT_CONFIDENCE  # many clusters have no such controller; the paste is about the failing pod
+    if controllers := responsible(case, fields.text(service, "spec", "loadBalancerClass") or BALANCER):
+        remedy = (
+            f"Find out why {controllers[0].ref} ignores the Service: check its log, its permissions and "
+            f"spec.loadBalancerClass of {name}."
+        )
+    citation = citing.of_object(service, "status.loadBalancer")
+    return _build_finding(
+        case,
+        service,
+        "is waiting for a load balancer, and no controller has reported on it",
+        confidence,
+        [citation],
+        {"remedy": remedy},
     )
 
 
-def _unasked(case: Case, service: Object) -> bool:
-    """Whether a gateway with routes, that writes a log, has had no request: others are reached by a port of nodes."""
-    behind = behind_service(case, service)
-    if behind is None or not passes_on(behind) or not case.evidence.of(kinds.INGRESS):
+def _is_gateway_without_traffic(case: Case, service: Object) -> bool:
+    """Return True if a gateway with Ingresses has logs but no requests. Otherwise it may be reached by NodePort."""
+    backend = behind_service(case, service)
+    if backend is None or not passes_on(backend) or not case.evidence.of(kinds.INGRESS):
         return False
-    heard = list(case.listen_to(behind))
-    return bool(heard) and not any(any(one.holding(_REQUESTS)) for one in heard)
+    logs = list(case.listen_to(backend))
+    return bool(logs) and not any(any(log.holding(_REQUEST_KEYWORDS)) for log in logs)
 
 
-_REQUESTS = ('"get ', '"post ', "http/1.1", "http/2")
+_REQUEST_KEYWORDS = ('"get ', '"post ', "http/1.1", "http/2")
 
 
-_EXCLUDED = "node.kubernetes.io/exclude-from-external-load-balancers"
-"""kubeadm sets it on control planes, and MetalLB heeds it:
+_EXCLUDE_LABEL = "node.kubernetes.io/exclude-from-external-load-balancers"
+"""kubeadm sets this label on control plane nodes, and MetalLB honours it:
 https://metallb.io/troubleshooting/#metallb-is-not-advertising-my-service-from-my-control-plane-nodes-or-from-my-single-node-cluster"""
 
 
-def _without_pool(case: Case, service: Object) -> Finding | None:
-    """MetalLB runs, and nobody has given it addresses: https://metallb.io/configuration/"""
-    maker = next((w for w in case.workloads if "metallb/controller" in w.image), None)
+def _find_missing_pool(case: Case, service: Object) -> Finding | None:
+    """Detect MetalLB with only the legacy ConfigMap and no IPAddressPool.
+
+    https://metallb.io/configuration/
+    """
+    controller = next((w for w in case.workloads if "metallb/controller" in w.image), None)
     pools = any(objects for name, objects in case.evidence.objects.items() if name.startswith("ipaddresspools."))
-    if maker is None or _served(service) or pools:
+    if controller is None or _has_address(service) or pools:
         return None
-    here = (c for c in case.evidence.of(kinds.CONFIG_MAP) if fields.namespace(c) == maker.namespace)
-    old = next((c for c in here if fields.name(c) == _OLD_CONFIGURATION), None)
-    if old is None:
+    config_maps = (c for c in case.evidence.of(kinds.CONFIG_MAP) if fields.namespace(c) == controller.namespace)
+    legacy = next((c for c in config_maps if fields.name(c) == _LEGACY_CONFIG_MAP), None)
+    if legacy is None:
         return None
-    helps = {
+    advice = {
         "remedy": (
-            f"Create an IPAddressPool in {maker.namespace} with the addresses of that ConfigMap, and an "
+            f"Create an IPAddressPool in {controller.namespace} with the addresses of that ConfigMap, and an "
             "L2Advertisement or BGPAdvertisement for it."
         ),
-        "avoid": "an address written at the Service: nobody would announce it",
+        "avoid": "setting an address on the Service: it would not be announced",
     }
-    words = (
-        f"waits for an address, and MetalLB has no IPAddressPool: ConfigMap {fields.name(old)}, which has the "
-        "addresses, is not read since its version 0.13"
+    problem = (
+        "is waiting for an address, but MetalLB has no IPAddressPool: the addresses are in ConfigMap "
+        f"{fields.name(legacy)}, which MetalLB ignores since version 0.13"
     )
-    return _finding(case, service, words, _REFUSED, [citing.of_object(old, "data")], helps)
+    return _build_finding(case, service, problem, _ERROR_CONFIDENCE, [citing.of_object(legacy, "data")], advice)
 
 
-def _unannounced(case: Case, service: Object) -> Finding | None:
-    """MetalLB gave it an address, and was never told to announce any: https://metallb.io/configuration/"""
-    named = {
+def _find_missing_advertisement(case: Case, service: Object) -> Finding | None:
+    """Detect a MetalLB address that is assigned but has no advertisement.
+
+    https://metallb.io/configuration/
+    """
+    metallb_resources = {
         name.partition(".")[0] for name, objects in case.evidence.objects.items() if objects and "metallb.io" in name
     }
-    if not _served(service) or "ipaddresspools" not in named or named & {"l2advertisements", "bgpadvertisements"}:
+    if (
+        not _has_address(service)
+        or "ipaddresspools" not in metallb_resources
+        or metallb_resources & {"l2advertisements", "bgpadvertisements"}
+    ):
         return None
     pool = next(
         o for name, objects in case.evidence.objects.items() if name.startswith("ipaddresspools.") for o in objects
     )
-    helps = {
+    advice = {
         "remedy": (
-            f"Create an L2Advertisement in {fields.namespace(pool)} that names IPAddressPool {fields.name(pool)} (or a "
-            "BGPAdvertisement, with routers that speak BGP)."
+            f"Create an L2Advertisement in {fields.namespace(pool)} for IPAddressPool {fields.name(pool)} (or a "
+            "BGPAdvertisement if the routers use BGP)."
         ),
-        "avoid": "another address: none is announced",
+        "avoid": "assigning another address: no address is announced",
     }
-    words = "has an address that nobody announces: there is no L2Advertisement and no BGPAdvertisement"
-    return _finding(case, service, words, _REFUSED, [citing.of_object(pool, "spec.addresses")], helps)
+    problem = "has an address that is not announced: there is no L2Advertisement or BGPAdvertisement"
+    return _build_finding(case, service, problem, _ERROR_CONFIDENCE, [citing.of_object(pool, "spec.addresses")], advice)
 
 
-_OLD_CONFIGURATION = "config"
+_LEGACY_CONFIG_MAP = "config"
 """https://metallb.io/release-notes/#version-0-13-2"""
 
 
-def _behind_excluded(case: Case, service: Object) -> Finding | None:
-    """With externalTrafficPolicy Local only nodes with a pod count, and load balancers leave out all that have one."""
+def _find_pods_on_excluded_nodes(case: Case, service: Object) -> Finding | None:
+    """Detect a Service with externalTrafficPolicy Local whose pods all run on nodes excluded from load balancers."""
     if fields.text(service, "spec", "externalTrafficPolicy") != "Local":
         return None
-    behind = behind_service(case, service)
-    names = {fields.text(pod, "spec", "nodeName") for pod in (behind.ready if behind is not None else ())}
+    backend = behind_service(case, service)
+    names = {fields.text(pod, "spec", "nodeName") for pod in (backend.ready if backend is not None else ())}
     nodes = [node for node in case.evidence.of(kinds.NODE) if fields.name(node) in names]
-    if behind is None or not nodes or not all(_EXCLUDED in fields.strings(n, "metadata", "labels") for n in nodes):
-        return None
-    words = (
-        f"is reached by nobody: its pods run only on nodes that load balancers leave out ({fields.name(nodes[0])}): "
-        "with externalTrafficPolicy Local no other node leads there"
-    )
-    helps = {
-        "remedy": (
-            Remedy(
-                f"Move the pods of {behind.short} to the other nodes: cordon the old ones, then "
-                f"kubectl rollout restart {behind.kind.lower()}/{behind.name} -n {behind.namespace}",
-                target=behind.short,
-            )
-        ),
-        "avoid": "draining on: the last pods go with it",
-    }
-    return _finding(case, service, words, _REFUSED, [citing.of_object(nodes[0], "metadata.labels")], helps)
-
-
-def _announced_nowhere(case: Case, service: Object) -> Finding | None:
-    """Where MetalLB gave it an address that no node may announce."""
-    speaks = next((w for w in case.workloads if w.kind == "DaemonSet" and "metallb/speaker" in w.image), None)
-    nodes = case.evidence.of(kinds.NODE)
-    shut = [n for n in nodes if _EXCLUDED in fields.strings(n, "metadata", "labels")]
-    if speaks is None or not _served(service) or len(shut) < len(nodes) or not nodes:
-        return None
-    if "ignore-exclude-lb" in str(speaks.object.get("spec")):
-        return None
-    node = fields.name(nodes[0])
-    helps = {
-        "remedy": (
-            f"Take the label off the nodes that may announce it: kubectl label node {node} {_EXCLUDED}-, or set "
-            "speaker.ignoreExcludeLB of MetalLB's chart."
-        ),
-        "avoid": "another address: that one would not be announced either",
-    }
-    words = f"has an address that nobody announces: all nodes have the label {_EXCLUDED}"
-    return _finding(case, service, words, _REFUSED, [citing.of_object(nodes[0], "metadata.labels")], helps)
-
-
-def _ingress(case: Case, ingress: Object) -> Finding | None:
-    if (said := _said(case, ingress)) is not None and _is_solver(ingress):
-        return _refused_solver(case, ingress, *said)
-    if said is not None:
-        helps = tools.advice("Ingress", ingress, said[0]) or {"remedy": f"Mend what its message says: {said[0]}"}
-        return _finding(case, ingress, f"is not served as it is written: {said[0]}", _REFUSED, [said[1]], helps)
-    if (refused := _refused_annotation(case, ingress)) is not None:
-        return refused
-    classes = {fields.name(one): one for one in case.evidence.of(kinds.INGRESS_CLASS)}
-    wanted = fields.text(ingress, "spec", "ingressClassName")
-    noted = fields.strings(ingress, "metadata", "annotations").get("kubernetes.io/ingress.class", "")
-    made = fields.created(ingress)
-    ignored = _ignored(case, ingress) if not wanted and not noted else None
-    if ignored is None and (
-        _served(ingress)
-        or not all_read(case.evidence, kinds.INGRESS_CLASS)
-        or wanted in classes
-        or (noted and (noted in classes or _has_controller(case, noted)))
+    if (
+        backend is None
+        or not nodes
+        or not all(_EXCLUDE_LABEL in fields.strings(n, "metadata", "labels") for n in nodes)
     ):
         return None
-    if not ignored and not wanted and not noted and (not classes or any(map(_is_default, classes.values()))):
-        return None  # without any class, controllers may take those that name none
-    known = ", ".join(sorted(classes)[:3])
-    words = f"it names the ingress class {wanted or noted}, which does not exist"
-    if not wanted and not noted:
-        words = "it names no ingress class, and none is the default"
+    problem = (
+        f"is unreachable: its pods run only on nodes excluded from load balancers ({fields.name(nodes[0])}), and "
+        "with externalTrafficPolicy Local other nodes do not forward traffic"
+    )
+    advice = {
+        "remedy": (
+            Remedy(
+                f"Move the pods of {backend.short} to the other nodes: cordon the old ones, then "
+                f"kubectl rollout restart {backend.kind.lower()}/{backend.name} -n {backend.namespace}",
+                target=backend.short,
+            )
+        ),
+        "avoid": "continuing the drain: it evicts the remaining pods",
+    }
+    return _build_finding(
+        case, service, problem, _ERROR_CONFIDENCE, [citing.of_object(nodes[0], "metadata.labels")], advice
+    )
+
+
+def _find_all_nodes_excluded(case: Case, service: Object) -> Finding | None:
+    """Detect a MetalLB address that cannot be announced because every node is excluded from load balancers."""
+    speaker = next((w for w in case.workloads if w.kind == "DaemonSet" and "metallb/speaker" in w.image), None)
+    nodes = case.evidence.of(kinds.NODE)
+    excluded = [n for n in nodes if _EXCLUDE_LABEL in fields.strings(n, "metadata", "labels")]
+    if speaker is None or not _has_address(service) or len(excluded) < len(nodes) or not nodes:
+        return None
+    if "ignore-exclude-lb" in str(speaker.object.get("spec")):
+        return None
+    node = fields.name(nodes[0])
+    advice = {
+        "remedy": (
+            f"Remove the label from the nodes that should announce the address: kubectl label node {node} "
+            f"{_EXCLUDE_LABEL}-, or set speaker.ignoreExcludeLB in MetalLB's chart."
+        ),
+        "avoid": "assigning another address: it would not be announced either",
+    }
+    problem = f"has an address that is not announced: all nodes have the label {_EXCLUDE_LABEL}"
+    return _build_finding(
+        case, service, problem, _ERROR_CONFIDENCE, [citing.of_object(nodes[0], "metadata.labels")], advice
+    )
+
+
+def _check_ingress(case: Case, ingress: Object) -> Finding | None:
+    if (error := _find_controller_error(case, ingress)) is not None and _is_solver(ingress):
+        return _report_rejected_solver(case, ingress, *error)
+    if error is not None:
+        advice = tools.advice("Ingress", ingress, error[0]) or {
+            "remedy": f"Fix the error that the controller reports: {error[0]}"
+        }
+        return _build_finding(
+            case, ingress, f"cannot be applied by its controller: {error[0]}", _ERROR_CONFIDENCE, [error[1]], advice
+        )
+    if (finding := _find_risky_annotation(case, ingress)) is not None:
+        return finding
+    classes = {fields.name(ingress_class): ingress_class for ingress_class in case.evidence.of(kinds.INGRESS_CLASS)}
+    class_name = fields.text(ingress, "spec", "ingressClassName")
+    legacy_class = fields.strings(ingress, "metadata", "annotations").get("kubernetes.io/ingress.class", "")
+    created_at = fields.created(ingress)
+    ignored = _cite_ignored_ingress(case, ingress) if not class_name and not legacy_class else None
+    if ignored is None and (
+        _has_address(ingress)
+        or not all_read(case.evidence, kinds.INGRESS_CLASS)
+        or class_name in classes
+        or (legacy_class and (legacy_class in classes or _has_controller(case, legacy_class)))
+    ):
+        return None
+    if not ignored and not class_name and not legacy_class and (not classes or any(map(_is_default, classes.values()))):
+        return None  # if no IngressClass exists, controllers may serve Ingresses without a class
+    available = ", ".join(sorted(classes)[:3])
+    problem = f"it references ingress class {class_name or legacy_class}, which does not exist"
+    if not class_name and not legacy_class:
+        problem = "it specifies no ingress class, and there is no default"
     evidence = [
         citing.of_object(ingress, "spec"),
         *(citing.of_object(c, "spec.controller") for c in [*classes.values()][:2]),
     ]
     if _is_solver(ingress):
-        return _solver(case, ingress, words, known, evidence)
-    sure = _IGNORED if ignored else _UNSERVED if made is None or case.now - made <= _NEW else _MISSED
+        return _report_unserved_solver(case, ingress, problem, available, evidence)
+    confidence = (
+        _IGNORED_CONFIDENCE
+        if ignored
+        else _UNSERVED_CONFIDENCE
+        if created_at is None or case.now - created_at <= _MAX_RECENT_AGE
+        else _NO_IMPACT_CONFIDENCE
+    )
     evidence += [ignored] if ignored else []
     remedy = Remedy(
-        f"Name a class that exists ({known}) in spec.ingressClassName of Ingress {fields.name(ingress)}.",
+        f"Set spec.ingressClassName of Ingress {fields.name(ingress)} to an existing class ({available}).",
         target=f"Ingress/{fields.name(ingress)}",
     )
     if not all_read(case.evidence, kinds.INGRESS_CLASS):
-        words = "it names no ingress class that its controller serves"
+        problem = "it specifies no ingress class that its controller serves"
         remedy = Remedy(
             f"Set spec.ingressClassName of Ingress {fields.name(ingress)} to the class of that "
             "controller: kubectl get ingressclass shows its name.",
             target=f"Ingress/{fields.name(ingress)}",
         )
     elif not classes:
-        words = "there is no ingress class, so that no controller seems to run"
+        problem = "there is no ingress class, so probably no controller is installed"
         remedy = (
-            "Install an ingress controller (Traefik, a cloud's own, or one for the Gateway API), with its IngressClass."
+            "Install an ingress controller (Traefik, the cloud provider's, or one for the Gateway API), with its "
+            "IngressClass."
         )
-    helps = {"remedy": remedy}
-    return _finding(case, ingress, f"is served by nobody: {words}", sure, evidence, helps)
+    advice = {"remedy": remedy}
+    return _build_finding(case, ingress, f"is not served by any controller: {problem}", confidence, evidence, advice)
 
 
-def _ignored(case: Case, ingress: Object) -> Citation | None:
-    """Where its controller says so, though it once served it and its status still has the address."""
-    own = f'ingress="{fields.namespace(ingress)}/{fields.name(ingress)}"'
+def _cite_ignored_ingress(case: Case, ingress: Object) -> Citation | None:
+    """Cite the log line in which a controller ignores the Ingress, whose status may still show an old address."""
+    log_field = f'ingress="{fields.namespace(ingress)}/{fields.name(ingress)}"'
     for workload in case.workloads:
-        for listened in case.listen_to(workload):
-            for remark in listened.holding(("ignoring ingress because",)):
-                if own in remark.line:
-                    return citing.of_log(listened.log, remark.line)
+        for indexed_log in case.listen_to(workload):
+            for line_group in indexed_log.holding(("ignoring ingress because",)):
+                if log_field in line_group.line:
+                    return citing.of_log(indexed_log.log, line_group.line)
     return None
 
 
-_RISKY = re.compile(r"annotation group (?P<group>\w{1,60}) contains risky annotation")
-"""ingress-nginx, of an Ingress that it leaves out, and does not name:
+_RISKY_ANNOTATION = re.compile(r"annotation group (?P<group>\w{1,60}) contains risky annotation")
+"""The ingress-nginx error for a skipped Ingress. It does not include the Ingress name:
 https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations-risk/"""
-_NOBODYS = "[upstream-default-backend]"
-"""In its access log: a request for which it knows no Ingress."""
+_DEFAULT_BACKEND = "[upstream-default-backend]"
+"""The upstream name in the ingress-nginx access log for requests that match no Ingress."""
 
 
-def _refused_annotation(case: Case, ingress: Object) -> Finding | None:
-    """Its controller said at the start, or whenever the Ingress was changed, that an annotation is too risky for it."""
-    noted = [key.rpartition("/")[2].replace("-", "") for key in fields.strings(ingress, "metadata", "annotations")]
-    for workload in case.workloads if noted else ():
-        for listened in case.listen_to(workload):
-            for remark in listened.holding(("contains risky annotation",)):
-                found = _RISKY.search(remark.line)
-                if found is None or listened.log.previous or found["group"].lower() not in noted:
+def _find_risky_annotation(case: Case, ingress: Object) -> Finding | None:
+    """Detect an annotation that ingress-nginx rejected as too risky, at startup or when the Ingress changed."""
+    annotation_names = [
+        key.rpartition("/")[2].replace("-", "") for key in fields.strings(ingress, "metadata", "annotations")
+    ]
+    for workload in case.workloads if annotation_names else ():
+        for indexed_log in case.listen_to(workload):
+            for line_group in indexed_log.holding(("contains risky annotation",)):
+                match = _RISKY_ANNOTATION.search(line_group.line)
+                if match is None or indexed_log.log.previous or match["group"].lower() not in annotation_names:
                     continue
-                missed = any(r.count >= _OFTEN for r in listened.holding((_NOBODYS,)))
-                group = re.sub(r"(?<!^)(?=[A-Z])", "-", found["group"]).lower()
-                helps = {
+                has_impact = any(r.count >= _MIN_REQUESTS for r in indexed_log.holding((_DEFAULT_BACKEND,)))
+                group = re.sub(r"(?<!^)(?=[A-Z])", "-", match["group"]).lower()
+                advice = {
                     "remedy": (
-                        f"Do without the annotation {group} (headers: custom-headers), or, if you trust all who "
-                        "write Ingresses, set annotations-risk-level: Critical in the ConfigMap of ingress-nginx."
+                        f"Remove the annotation {group} (for headers, use custom-headers). If you trust all Ingress "
+                        "authors, you can instead set annotations-risk-level: Critical in the ingress-nginx "
+                        "ConfigMap."
                     ),
-                    "avoid": "a restart of what is behind it: it is not asked",
+                    "avoid": "restarting the backend: requests never reach it",
                 }
-                words = (
-                    f"is ignored by {workload.ref}: its annotation {group} counts as too risky (annotations-risk-level)"
+                problem = (
+                    f"is ignored by {workload.ref}: its annotation {group} is rated too risky (annotations-risk-level)"
                 )
-                cited = citing.of_log(listened.log, remark.line)
-                return _finding(case, ingress, words, _IGNORED if missed else _MISSED, [cited], helps)
+                citation = citing.of_log(indexed_log.log, line_group.line)
+                return _build_finding(
+                    case,
+                    ingress,
+                    problem,
+                    _IGNORED_CONFIDENCE if has_impact else _NO_IMPACT_CONFIDENCE,
+                    [citation],
+                    advice,
+                )
     return None
 
 
-_IGNORED, _OFTEN = 92, 3
+_IGNORED_CONFIDENCE, _MIN_REQUESTS = 92, 3
 
 
-_SOLVER = "acme.cert-manager.io/http01-solver"
+_SOLVER_LABEL = "acme.cert-manager.io/http01-solver"
 
 
 def _is_solver(ingress: Object) -> bool:
-    return fields.strings(ingress, "metadata", "labels").get(_SOLVER) == "true"
+    return fields.strings(ingress, "metadata", "labels").get(_SOLVER_LABEL) == "true"
 
 
-def _refused_solver(case: Case, ingress: Object, words: str, cited: Citation) -> Finding:
-    """Its controller takes no second Ingress for a host: https://cert-manager.io/docs/usage/ingress/#supported-annotations"""
+def _report_rejected_solver(case: Case, ingress: Object, error: str, citation: Citation) -> Finding:
+    """Report an ACME solver Ingress that is rejected as a second Ingress for its host.
+
+    https://cert-manager.io/docs/usage/ingress/#supported-annotations
+    """
     hosts = {fields.text(rule, "host") for rule in fields.items(ingress, "spec", "rules")}
-    asked = [
+    related = [
         o
         for o in resources(case).values()
         if hosts & {fields.text(o, "spec", "dnsName"), *fields.words(o, "spec", "dnsNames")}
@@ -328,49 +399,56 @@ def _refused_solver(case: Case, ingress: Object, words: str, cited: Citation) ->
         ingress,
         confidence=96,
         summary=(
-            f"the certificate of {host} is not issued, since the ingress controller rejects the second Ingress for that"
-            f" host, which answers the challenge: {words}"
+            f"the certificate for {host} is not issued because the ingress controller rejects the ACME solver as a "
+            f"second Ingress for that host: {error}"
         ),
-        evidence=[cited],
+        evidence=[citation],
         facts={
             "host": host,
             "problem": "Expired",
             "remedy": (
-                f"Have cert-manager use the Ingress of {host} itself: annotation"
-                ' acme.cert-manager.io/http01-edit-in-place: "true"; or prove the host by DNS-01.'
+                f"Make cert-manager reuse the Ingress of {host} with the annotation "
+                'acme.cert-manager.io/http01-edit-in-place: "true", or switch to a DNS-01 challenge.'
             ),
         },
-        about=asked,
+        about=related,
     )
 
 
-def _is_default(one: Object) -> bool:
-    return fields.strings(one, "metadata", "annotations").get("ingressclass.kubernetes.io/is-default-class") == "true"
+def _is_default(ingress_class: Object) -> bool:
+    return (
+        fields.strings(ingress_class, "metadata", "annotations").get("ingressclass.kubernetes.io/is-default-class")
+        == "true"
+    )
 
 
 def _has_controller(case: Case, name: str) -> bool:
-    """Whether somebody runs that serves a class by its name alone, as all did before there were IngressClasses."""
+    """Return True if a controller serves the class by name alone, as was usual before IngressClass existed."""
     return any(
         name in w.image.rsplit(":", 1)[0] or f"ingress-class={name}" in str(w.object.get("spec"))
         for w in case.workloads
     )
 
 
-def _solver(case: Case, ingress: Object, words: str, known: str, evidence: list[Citation]) -> Finding:
-    """Made by cert-manager, which answers a challenge there: who issues the certificate names the class.
+def _report_unserved_solver(
+    case: Case, ingress: Object, problem: str, available: str, evidence: list[Citation]
+) -> Finding:
+    """Report an unserved ACME solver Ingress against the cert-manager issuer that sets its class.
 
     https://cert-manager.io/docs/configuration/acme/http01/#ingressclassname
     """
     hosts = {fields.text(rule, "host") for rule in fields.items(ingress, "spec", "rules")}
-    asked = [
-        one
-        for one in resources(case).values()
-        if fields.text(one, "kind") == "Challenge" and fields.text(one, "spec", "dnsName") in hosts
+    challenges = [
+        obj
+        for obj in resources(case).values()
+        if fields.text(obj, "kind") == "Challenge" and fields.text(obj, "spec", "dnsName") in hosts
     ]
-    named = [tuple(fields.text(one, "spec", "issuerRef", part) for part in ("kind", "name")) for one in asked]
-    issuers = (o for o in resources(case).values() if (fields.text(o, "kind"), fields.name(o)) in named)
+    issuer_refs = [
+        tuple(fields.text(obj, "spec", "issuerRef", part) for part in ("kind", "name")) for obj in challenges
+    ]
+    issuers = (o for o in resources(case).values() if (fields.text(o, "kind"), fields.name(o)) in issuer_refs)
     issuer = next(issuers, ingress)
-    where = (
+    issuer_name = (
         f"{fields.text(issuer, 'kind')} {fields.name(issuer)}"
         if issuer is not ingress
         else "its Issuer or ClusterIssuer"
@@ -381,31 +459,31 @@ def _solver(case: Case, ingress: Object, words: str, known: str, evidence: list[
         issuer,
         confidence=96,
         summary=(
-            f"the certificate of {host} is not issued, since nobody serves the Ingress that answers the "
-            f"challenge: {words}"
+            f"the certificate for {host} is not issued because no controller serves the ACME solver Ingress: {problem}"
         ),
         evidence=evidence,
         facts={
             "host": host,
             "problem": "Expired",
             "remedy": (
-                f"Name a class that exists ({known}) in {where}: spec.acme.solvers[].http01.ingress.ingressClassName."
+                f"Set an existing class ({available}) in {issuer_name}: "
+                "spec.acme.solvers[].http01.ingress.ingressClassName."
             ),
         },
-        about=[ingress, *asked],
+        about=[ingress, *challenges],
     )
 
 
-def _finding(
-    case: Case, obj: Object, words: str, confidence: int, evidence: list[Citation], helps: dict[str, str]
+def _build_finding(
+    case: Case, obj: Object, problem: str, confidence: int, evidence: list[Citation], advice: dict[str, str]
 ) -> Finding:
     kind = fields.text(obj, "kind")
     return of_object(
         Cause.GATEWAY_MISROUTED,
         obj,
         confidence=confidence,
-        summary=f"{kind} {fields.name(obj)} {words}",
+        summary=f"{kind} {fields.name(obj)} {problem}",
         evidence=evidence,
-        facts={"route": fields.name(obj), **helps},
+        facts={"route": fields.name(obj), **advice},
         about=[behind_service(case, obj)] if kind == "Service" else (),
     )

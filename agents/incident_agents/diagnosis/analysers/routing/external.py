@@ -1,4 +1,4 @@
-"""A dependency outside of the cluster is late, limits its callers, or fails: named by the host in its callers' logs."""
+"""An external dependency is slow, rate limiting or failing, according to its clients' logs."""
 
 from __future__ import annotations
 
@@ -22,29 +22,32 @@ from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.transcript import LATELY
 
 QUESTION = Question(
-    topic="APIs outside of the cluster",
+    topic="APIs outside the cluster",
     causes={Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW, Cause.DNS_RESOLUTION_FAILURE},
     needs=Needs(logs=True),
 )
 
-_OFTEN = 3
-_RARE, _MUCH = 0.015, 0.05
-"""Of what a workload says: below the one it is everyday life, from the other on it is most of what happens."""
-_HOSTS, _MOST = 3, 0.6
-"""Who calls more hosts than that in vain has a trouble of his own, or calls whatever his users name."""
-_AGAIN = re.compile(r"\bretry(?:ing)?\b.{0,40}(?:\d|\bafter\b|\bin\b)|\b(?:try|trying) again in\b", re.IGNORECASE)
-"""The client will do so by itself: a call that was late is not one that failed."""
-_READ = 3
-"""Lines of one kind whose hosts are read: they may differ in an address."""
-_ALL, _MANY = 0.3, 20
-_TIMES, _MILLISECONDS = 2.5, 100.0
-_TIMED = 78
-"""By the clocks of who waits for it: surer than any place that slowness is merely explained by."""
+_MIN_ERRORS = 3
+_NOISE_RATIO, _SIGNIFICANT_RATIO = 0.015, 0.05
+"""Fractions of a workload's log lines: errors below the first are noise, and from the second are significant."""
+_MAX_FAILING_HOSTS, _MIN_DOMINANT_RATIO = 3, 0.6
+"""With more failing hosts than this, only a dominant one is reported.
+
+The fault is probably the client's, or it calls user-supplied hosts.
+"""
+_RETRY = re.compile(r"\bretry(?:ing)?\b.{0,40}(?:\d|\bafter\b|\bin\b)|\b(?:try|trying) again in\b", re.IGNORECASE)
+"""A retry notice. A call that is retried has not failed yet."""
+_MAX_SAMPLED_LINES = 3
+"""How many lines of one log pattern are parsed for hosts, since their addresses may differ."""
+_MIN_FLOOD_RATIO, _MIN_FLOOD_ERRORS = 0.3, 20
+_MIN_LATENCY_FACTOR, _MIN_LATENCY_INCREASE_MS = 2.5, 100.0
+_MEASURED_CONFIDENCE = 78
+"""Confidence from client-side latency metrics. It outranks findings that only infer the source of latency."""
 
 
 @dataclass
-class _Calls:
-    """Calls of one workload to one host that failed."""
+class _FailedCalls:
+    """The failed calls from one workload to one host."""
 
     workload: Workload
     host: str
@@ -53,146 +56,160 @@ class _Calls:
     share: float = 0.0
     before: float = 0.0
     lately: float = 0.0
-    """Times an hour (``Listened.pace``)."""
-    last_words: bool = False
-    said: list[tuple[Log, str]] = field(default_factory=list)
+    """Errors per hour, earlier and recently (``Listened.pace``)."""
+    is_fatal: bool = False
+    errors: list[tuple[Log, str]] = field(default_factory=list)
     kinds: dict[Failing, int] = field(default_factory=dict)
     given_up: bool = False
-    """Whether one of them was not tried again."""
+    """Whether any failed call was not retried."""
 
     @property
     def failing(self) -> Failing:
-        """How they fail most often."""
+        """The most frequent failure mode."""
         return max(self.kinds, key=lambda kind: self.kinds[kind])
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each host that calls fail to until now."""
-    told: set[str] = set()
-    failing = (calls for workload in case.workloads for calls in _of(case, workload))
+    """Yield a finding per external host with ongoing call failures."""
+    reported: set[str] = set()
+    failing = (calls for workload in case.workloads for calls in _collect_failed_calls(case, workload))
     for host, callers in grouped(failing, lambda calls: calls.host).items():
-        sure = [(confidence, calls) for calls in callers if (confidence := _confidence(case, calls))]
-        if sure:
-            told.add(host)
-            yield _own_lookups(case, host, sure) or _finding(host, sure)
-    yield from _measured(case, told)
+        scored = [(confidence, calls) for calls in callers if (confidence := _rate_confidence(case, calls))]
+        if scored:
+            reported.add(host)
+            yield _find_client_dns_fault(case, host, scored) or _build_finding(host, scored)
+    yield from _find_slow_hosts(case, reported)
 
 
-def _of(case: Case, workload: Workload) -> list[_Calls]:
-    found: dict[str, _Calls] = {}
+def _collect_failed_calls(case: Case, workload: Workload) -> list[_FailedCalls]:
+    by_host: dict[str, _FailedCalls] = {}
     total = max(1, sum(len(log.lines) for pod in workload.living for log in case.logs(pod)))
-    for listened in case.listen_to(workload):
-        for remark in listened.holding(external_hosts.FAILED.texts):
-            kind = external_hosts.failing(remark.line)
+    for indexed_log in case.listen_to(workload):
+        for line_group in indexed_log.holding(external_hosts.FAILED.texts):
+            kind = external_hosts.failing(line_group.line)
             if kind is None:
                 continue
-            lines = [listened.log.lines[place] for place in remark.places[-_READ:]]
+            lines = [indexed_log.log.lines[index] for index in line_group.places[-_MAX_SAMPLED_LINES:]]
             hosts = {host for line in lines for host in external_hosts.called(line)}
             for host in sorted(host for host in hosts if external_hosts.is_outside(case, host)):
-                calls = found.setdefault(host, _Calls(workload, host))
-                calls.count += remark.count
-                calls.share += remark.count / total
-                before, lately = listened.pace(remark.places)
-                calls.before, calls.lately = calls.before + before, calls.lately + lately
-                calls.given_up = calls.given_up or _AGAIN.search(remark.line) is None
-                calls.recency = max(calls.recency, listened.recency(remark.last))
-                calls.last_words = calls.last_words or fatal(remark.line)
-                calls.kinds[kind] = calls.kinds.get(kind, 0) + remark.count
-                calls.said.append((listened.log, remark.line))
-    # Of many hosts those that stand out.
-    least = _MOST * sum(calls.count for calls in found.values()) if len(found) > _HOSTS else 0
-    return [calls for calls in found.values() if calls.count >= least]
+                calls = by_host.setdefault(host, _FailedCalls(workload, host))
+                calls.count += line_group.count
+                calls.share += line_group.count / total
+                before, recent = indexed_log.pace(line_group.places)
+                calls.before, calls.lately = calls.before + before, calls.lately + recent
+                calls.given_up = calls.given_up or _RETRY.search(line_group.line) is None
+                calls.recency = max(calls.recency, indexed_log.recency(line_group.last))
+                calls.is_fatal = calls.is_fatal or fatal(line_group.line)
+                calls.kinds[kind] = calls.kinds.get(kind, 0) + line_group.count
+                calls.errors.append((indexed_log.log, line_group.line))
+    # If many hosts fail, keep only a dominant one.
+    min_count = (
+        _MIN_DOMINANT_RATIO * sum(calls.count for calls in by_host.values()) if len(by_host) > _MAX_FAILING_HOSTS else 0
+    )
+    return [calls for calls in by_host.values() if calls.count >= min_count]
 
 
-def _confidence(case: Case, calls: _Calls) -> int:
-    """0: no finding."""
-    sick = any(case.unwell(p) for p in calls.workload.living)
-    often = calls.count >= _OFTEN
-    if not often and not sick:
+def _rate_confidence(case: Case, calls: _FailedCalls) -> int:
+    """Return the confidence that the host is at fault, or 0 for no finding."""
+    unhealthy = any(case.unwell(p) for p in calls.workload.living)
+    is_repeated = calls.count >= _MIN_ERRORS
+    if not is_repeated and not unhealthy:
         return 0
     if calls.recency < LATELY:
-        return 40 if sick else 0
-    if not often and not calls.last_words:
+        return 40 if unhealthy else 0
+    if not is_repeated and not calls.is_fatal:
         return 40
-    all_it_says = calls.share >= _ALL and calls.count >= _MANY and calls.given_up
-    sure = 54 + (6 if often and calls.share >= _MUCH else 0) + (18 if all_it_says else 0)
-    # The DNS logs nothing but errors, and a few of the many names that it asks for are always late.
-    resolves = calls.workload is cluster_dns(case) and calls.count < _MANY
-    everyday = resolves or calls.share < _RARE or is_everyday(case, calls.workload, calls.before, calls.lately)
-    if (everyday or (calls.share < _MUCH and not calls.given_up)) and not sick:
-        sure -= 12
-    # Who reaches nobody, inside or outside, has a trouble of his own network.
-    lately = (c.address for c in case.complaints[calls.workload.ref] if c.at >= LATELY)
-    return sure - (12 if any(case.service_at(address, calls.workload.namespace) for address in lately) else 0)
+    floods_log = calls.share >= _MIN_FLOOD_RATIO and calls.count >= _MIN_FLOOD_ERRORS and calls.given_up
+    confidence = 54 + (6 if is_repeated and calls.share >= _SIGNIFICANT_RATIO else 0) + (18 if floods_log else 0)
+    # The cluster DNS logs only errors, and a few of its many upstream queries always time out.
+    is_dns_noise = calls.workload is cluster_dns(case) and calls.count < _MIN_FLOOD_ERRORS
+    is_noise = (
+        is_dns_noise or calls.share < _NOISE_RATIO or is_everyday(case, calls.workload, calls.before, calls.lately)
+    )
+    if (is_noise or (calls.share < _SIGNIFICANT_RATIO and not calls.given_up)) and not unhealthy:
+        confidence -= 12
+    # If in-cluster calls fail too, the client's own network is the more likely cause.
+    recent_addresses = (c.address for c in case.complaints[calls.workload.ref] if c.at >= LATELY)
+    return confidence - (
+        12 if any(case.service_at(address, calls.workload.namespace) for address in recent_addresses) else 0
+    )
 
 
-def _own_lookups(case: Case, host: str, callers: list[tuple[int, _Calls]]) -> Finding | None:
-    """The host has an address, since it answers calls from here: it is one workload that looks it up in vain."""
+def _find_client_dns_fault(case: Case, host: str, callers: list[tuple[int, _FailedCalls]]) -> Finding | None:
+    """Return a DNS finding if a single workload cannot resolve a host that responds to other calls."""
     confidence, calls = callers[0]
     if len(callers) > 1 or calls.failing is not Failing.UNRESOLVED:
         return None
-    if (answered := external_hosts.answering(case, host)) is None:
+    if (success := external_hosts.answering(case, host)) is None:
         return None
     return of_workload(
         Cause.DNS_RESOLUTION_FAILURE,
         calls.workload,
         case.sick_of(calls.workload),
         confidence=confidence,
-        summary=f"{calls.workload.ref} fails to look up {host}, though the host answers calls from this cluster: each "
-        "search domain costs a lookup, and resolvers of small base images (musl) give up sooner",
-        evidence=[*(citing.of_log(log, line) for log, line in calls.said[-2:]), citing.of_log(*answered)],
+        summary=(
+            f"{calls.workload.ref} fails to look up {host}, although the host responds to other calls from this "
+            "cluster: each search domain adds a lookup, and the resolver in small base images (musl) gives up sooner"
+        ),
+        evidence=[*(citing.of_log(log, line) for log, line in calls.errors[-2:]), citing.of_log(*success)],
         facts={
             "host": host,
             "reason": "OwnLookups",
-            "remedy": f"Set a lower ndots in its dnsConfig (1), or end the name with a dot: {host[:100]}.",
-            "avoid": "a restart of the cluster's DNS: it answers others",
+            "remedy": f"Set ndots to 1 in the pod's dnsConfig, or end the name with a dot: {host[:100]}.",
+            "avoid": "restarting the cluster DNS: it works for other clients",
         },
     )
 
 
-def _finding(host: str, callers: list[tuple[int, _Calls]]) -> Finding:
-    confidence, loudest = max(callers, key=lambda pair: (pair[0], pair[1].count))
-    workload = loudest.workload
-    said, names = _SAY[loudest.failing], ", ".join(calls.workload.ref for _, calls in callers)
+def _build_finding(host: str, callers: list[tuple[int, _FailedCalls]]) -> Finding:
+    confidence, worst = max(callers, key=lambda pair: (pair[0], pair[1].count))
+    workload = worst.workload
+    verb, names = _SUMMARY_VERBS[worst.failing], ", ".join(calls.workload.ref for _, calls in callers)
     return Finding(
-        cause=Cause.DEPENDENCY_SLOW if loudest.failing.slow else Cause.DEPENDENCY_DOWN,
+        cause=Cause.DEPENDENCY_SLOW if worst.failing.slow else Cause.DEPENDENCY_DOWN,
         object=None,
         confidence=confidence + (6 if len(callers) > 1 else 0),
-        summary=f"{host}, outside of the cluster, {said} {names}: {gist(loudest.said[-1][1])}",
-        evidence=tuple(citing.of_log(log, line) for _, calls in callers[:3] for log, line in calls.said[-2:]),
-        facts={"dependency": host, "dependent": workload.short, "reason": loudest.failing.value},
+        summary=f"external host {host} {verb} {names}: {gist(worst.errors[-1][1])}",
+        evidence=tuple(citing.of_log(log, line) for _, calls in callers[:3] for log, line in calls.errors[-2:]),
+        facts={"dependency": host, "dependent": workload.short, "reason": worst.failing.value},
         about=frozenset(calls.workload.ref for _, calls in callers),
     )
 
 
-def _measured(case: Case, told: Collection[str]) -> Iterator[Finding]:
-    """Hosts whose callers measure how long they wait for them, though their logs do not complain."""
-    longer = (w for w in longer_waits(case) if w.after >= max(_TIMES * w.before, w.before + _MILLISECONDS))
-    late = (w for w in longer if w.host not in told and external_hosts.is_outside(case, w.host))
-    for host, waits in grouped(late, lambda wait: wait.host).items():
-        most = max(waits, key=lambda wait: wait.after)
+def _find_slow_hosts(case: Case, reported: Collection[str]) -> Iterator[Finding]:
+    """Yield findings for external hosts whose latency rose in client metrics but that have no logged errors."""
+    slower = (
+        w
+        for w in longer_waits(case)
+        if w.after >= max(_MIN_LATENCY_FACTOR * w.before, w.before + _MIN_LATENCY_INCREASE_MS)
+    )
+    external = (w for w in slower if w.host not in reported and external_hosts.is_outside(case, w.host))
+    for host, waits in grouped(external, lambda wait: wait.host).items():
+        slowest = max(waits, key=lambda wait: wait.after)
         callers = sorted({wait.caller for wait in waits})
         yield Finding(
             cause=Cause.DEPENDENCY_SLOW,
             object=None,
-            confidence=_TIMED + (4 if len(callers) > 1 else 0),
-            summary=f"{host}, outside of the cluster, takes {most.after:.0f} ms to answer "
-            f"{', '.join(callers)}, {most.before:.0f} ms before",
+            confidence=_MEASURED_CONFIDENCE + (4 if len(callers) > 1 else 0),
+            summary=(
+                f"external host {host} takes {slowest.after:.0f} ms to respond to {', '.join(callers)}, up from "
+                f"{slowest.before:.0f} ms"
+            ),
             evidence=tuple(wait.citation for wait in waits[:3]),
             facts={
                 "dependency": host,
-                "dependent": "/".join(most.caller.split("/")[::2]),
+                "dependent": "/".join(slowest.caller.split("/")[::2]),
                 "reason": Failing.LATE.value,
             },
             about=frozenset(callers),
         )
 
 
-_SAY = {
-    Failing.LATE: "does not answer in time",
-    Failing.LIMITED: "limits the requests of",
-    Failing.BROKEN: "failed so often that a circuit breaker is open at",
-    Failing.UNRESOLVED: "has no address for",
-    Failing.ERRORS: "answers with errors to",
+_SUMMARY_VERBS = {
+    Failing.LATE: "times out for",
+    Failing.LIMITED: "is rate limiting",
+    Failing.BROKEN: "has tripped the circuit breaker of",
+    Failing.UNRESOLVED: "cannot be resolved by",
+    Failing.ERRORS: "returns errors to",
     Failing.UNREACHED: "cannot be reached by",
 }

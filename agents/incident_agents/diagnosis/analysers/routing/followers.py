@@ -1,4 +1,4 @@
-"""A workload was given a follower of a store, which takes no writes, where the others were given its leader."""
+"""A workload is configured with a read-only replica while other clients use the primary."""
 
 from __future__ import annotations
 
@@ -28,46 +28,48 @@ _READ_ONLY = phrases("ReadOnly")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that cannot write, and whose Service of the store nobody else was given."""
+    """Yield a finding per workload whose writes are rejected through a Service that no other client uses."""
     if not case.evidence.asked(kinds.SERVICE):
         return
     for workload in case.workloads:
-        refused = next(iter(said(case, workload, _READ_ONLY)[-1:]), None)
-        for setting in settings(case, workload) if refused is not None else ():
+        rejection = next(iter(said(case, workload, _READ_ONLY)[-1:]), None)
+        for setting in settings(case, workload) if rejection is not None else ():
             service = case.service_at(setting.address, workload.namespace)
-            store = stores.behind_service(case, service)
-            if refused is not None and service is not None and store is not None and store is not workload:
-                others = _given_to_others(case, workload, _leader(case, store) or store)
-                if others and fields.name(service) not in others:
-                    yield _finding(case, workload, setting, service, others.most_common(1)[0][0], refused)
+            database = stores.behind_service(case, service)
+            if rejection is not None and service is not None and database is not None and database is not workload:
+                client_counts = _count_other_clients(case, workload, _find_primary(case, database) or database)
+                if client_counts and fields.name(service) not in client_counts:
+                    yield _build_finding(
+                        case, workload, setting, service, client_counts.most_common(1)[0][0], rejection
+                    )
                     break
 
 
-def _leader(case: Case, store: Workload) -> Workload | None:
-    """Another store of its kind that a store is configured with: it follows that one."""
-    kind = stores.kind_of(store)
-    for setting in settings(case, store) if kind else ():
-        service = case.service_at(setting.address, store.namespace)
+def _find_primary(case: Case, database: Workload) -> Workload | None:
+    """Return the database's primary: another database of the same kind that its configuration points to."""
+    kind = stores.kind_of(database)
+    for setting in settings(case, database) if kind else ():
+        service = case.service_at(setting.address, database.namespace)
         other = stores.behind_service(case, service)
-        if other is not None and other is not store and stores.kind_of(other) == kind:
+        if other is not None and other is not database and stores.kind_of(other) == kind:
             return other
     return None
 
 
-def _given_to_others(case: Case, workload: Workload, store: Workload) -> Counter[str]:
-    """Names of the store's Services, by how many other workloads were given them."""
+def _count_other_clients(case: Case, workload: Workload, database: Workload) -> Counter[str]:
+    """Count the references from other workloads to each of the database's Services."""
     return Counter(
         fields.name(service)
         for other in case.workloads
-        if other is not workload and other is not store
+        if other is not workload and other is not database
         for setting in settings(case, other)
         if (service := case.service_at(setting.address, other.namespace)) is not None
-        and stores.behind_service(case, service) is store
+        and stores.behind_service(case, service) is database
     )
 
 
-def _finding(
-    case: Case, workload: Workload, setting: Setting, service: Object, better: str, refused: tuple[Log, str]
+def _build_finding(
+    case: Case, workload: Workload, setting: Setting, service: Object, expected: str, rejection: tuple[Log, str]
 ) -> Finding:
     name = fields.name(service)
     return of_workload(
@@ -75,12 +77,12 @@ def _finding(
         workload,
         case.sick_of(workload),
         confidence=90,
-        summary=f"{workload.ref} is configured to call {name}, which takes no writes; the others call {better}",
-        evidence=[setting.citation, citing.of_log(*refused), citing.of_object(service, "spec.selector")],
+        summary=f"{workload.ref} is configured to call {name}, which is read-only; other clients call {expected}",
+        evidence=[setting.citation, citing.of_log(*rejection), citing.of_object(service, "spec.selector")],
         facts={
             "variable": setting.name,
             "address": setting.address.host,
-            "expected": better,
+            "expected": expected,
             "problem": "Service",
             "protocol": stores.kind_of_service(case, service),
         },

@@ -1,4 +1,4 @@
-"""A mesh is told to encrypt for pods that have no sidecar. Left to itself it would send plainly to those.
+"""A DestinationRule forces mutual TLS to pods without a sidecar, for which auto mTLS would use plaintext.
 
 https://istio.io/latest/docs/ops/configuration/traffic-management/tls-configuration/#auto-mtls
 """
@@ -20,54 +20,57 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.transcript import LATELY
 from incident_commander.ports import Object
 
-_SURE = 92
+_CONFIDENCE = 92
 _TLS_MODE = ("spec", "trafficPolicy", "tls", "mode")
 
 
 def unencrypted(case: Case) -> Iterator[Finding]:
-    """One finding for each DestinationRule that has sidecars speak mutual TLS to a host that answers plainly."""
-    rules = [one for one in resources(case).values() if fields.text(one, *_TLS_MODE) == "ISTIO_MUTUAL"]
-    done: set[str] = set()
+    """Yield a finding per DestinationRule that forces mutual TLS to a plaintext host."""
+    rules = [obj for obj in resources(case).values() if fields.text(obj, *_TLS_MODE) == "ISTIO_MUTUAL"]
+    reported: set[str] = set()
     for workload in case.workloads if rules else ():
-        for host, cited in _answering_plainly(case, workload):
-            covering = (rule for rule in rules if _covers(rule, host))
-            rule = min(covering, key=lambda one: "*" in fields.text(one, "spec", "host"), default=None)
-            if rule is None or reference(rule) in done:
+        for host, citation in _find_plaintext_hosts(case, workload):
+            covering = (rule for rule in rules if _matches_host(rule, host))
+            rule = min(covering, key=lambda obj: "*" in fields.text(obj, "spec", "host"), default=None)
+            if rule is None or reference(rule) in reported:
                 continue
-            done.add(reference(rule))
+            reported.add(reference(rule))
             name = host.partition(".")[0]
             yield of_object(
                 Cause.GATEWAY_MISROUTED,
                 rule,
-                confidence=_SURE,
-                summary=f"DestinationRule {fields.name(rule)} has callers speak mutual TLS to {host}, which answers "
-                "plainly, as pods without a sidecar do",
-                evidence=[cited, citing.of_object(rule, ".".join(_TLS_MODE))],
+                confidence=_CONFIDENCE,
+                summary=(
+                    f"DestinationRule {fields.name(rule)} forces mutual TLS to {host}, which responds in plaintext, "
+                    "as pods without a sidecar do"
+                ),
+                evidence=[citation, citing.of_object(rule, ".".join(_TLS_MODE))],
                 facts={
                     "route": name,
                     "remedy": Remedy(
-                        f"Take tls.mode out of DestinationRule {fields.name(rule)}: Istio then "
-                        "chooses for each pod. Or have a sidecar injected into the pods of "
-                        f"{name}, and restart them.",
+                        f"Remove tls.mode from DestinationRule {fields.name(rule)} so that Istio chooses per pod. Or "
+                        f"enable sidecar injection for the pods of {name} and restart them.",
                         target=f"DestinationRule/{fields.name(rule)}",
                     ),
-                    "avoid": "a restart of its callers, or more retries",
+                    "avoid": "restarting the clients or adding retries",
                 },
                 about=[workload],
             )
 
 
-def _answering_plainly(case: Case, workload: Workload) -> Iterator[tuple[str, Citation]]:
-    """Hosts of which the access log of its sidecar says so."""
-    for listened in case.listen_to(workload):
-        for remark in listened.holding(("wrong_version_number",)):
-            if (asked := OUTBOUND.search(remark.line)) is not None and listened.recency(remark.last) >= LATELY:
-                yield asked["host"], citing.of_log(listened.log, remark.line)
+def _find_plaintext_hosts(case: Case, workload: Workload) -> Iterator[tuple[str, Citation]]:
+    """Yield the hosts that responded to a TLS handshake in plaintext, according to the sidecar's access log."""
+    for indexed_log in case.listen_to(workload):
+        for line_group in indexed_log.holding(("wrong_version_number",)):
+            if (match := OUTBOUND.search(line_group.line)) is not None and indexed_log.recency(
+                line_group.last
+            ) >= LATELY:
+                yield match["host"], citing.of_log(indexed_log.log, line_group.line)
 
 
-def _covers(rule: Object, host: str) -> bool:
-    """A short name is one in the rule's own namespace."""
-    named = fields.text(rule, "spec", "host")
-    if named.startswith("*"):
-        return host.endswith(named[1:])
-    return host == named if "." in named else host.startswith(f"{named}.{fields.namespace(rule)}.svc.")
+def _matches_host(rule: Object, host: str) -> bool:
+    """Return True if the rule applies to the host. Short names resolve in the rule's namespace."""
+    rule_host = fields.text(rule, "spec", "host")
+    if rule_host.startswith("*"):
+        return host.endswith(rule_host[1:])
+    return host == rule_host if "." in rule_host else host.startswith(f"{rule_host}.{fields.namespace(rule)}.svc.")

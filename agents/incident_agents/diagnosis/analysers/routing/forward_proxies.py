@@ -1,4 +1,4 @@
-"""The HTTP proxy through which a workload calls others does not answer, or does not let it through."""
+"""A workload's outbound HTTP proxy is unreachable or rejects its requests."""
 
 from __future__ import annotations
 
@@ -26,38 +26,44 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_VARIABLE = re.compile(r"(?:https?|all)_proxy", re.IGNORECASE)
-_REFUSES = re.compile(
+_PROXY_VARIABLE = re.compile(r"(?:https?|all)_proxy", re.IGNORECASE)
+_REJECTION_STATUS = re.compile(
     r"(?:(?:code|failed:|HTTP/[\d.]+|response)[ =']{1,2}|(?=407 Proxy))(?P<status>40\d)\b", re.IGNORECASE
 )
-_PROXIED = phrases("ProxyFailed")
-_OFTEN = 3
+_PROXY_ERRORS = phrases("ProxyFailed")
+_MIN_ERRORS = 3
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose calls end at its proxy until now."""
+    """Yield a finding per workload with ongoing proxy errors."""
     yield from denying_proxies(case)
     for workload in case.workloads:
-        sick = any(case.unwell(pod) for pod in workload.living)
-        if lines := said(case, workload, _PROXIED, often=1 if sick else _OFTEN):
-            yield _finding(case, workload, lines)
+        unhealthy = any(case.unwell(pod) for pod in workload.living)
+        if lines := said(case, workload, _PROXY_ERRORS, often=1 if unhealthy else _MIN_ERRORS):
+            yield _build_finding(case, workload, lines)
 
 
-def _finding(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -> Finding:
-    setting = next((s for s in settings(case, workload) if _VARIABLE.fullmatch(s.name)), None)
+def _build_finding(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -> Finding:
+    setting = next((s for s in settings(case, workload) if _PROXY_VARIABLE.fullmatch(s.name)), None)
     last = lines[-1][1]
-    refused = _REFUSES.search(last)
-    how = f"refuses its requests ({refused['status']})" if refused else "does not answer it"
-    place = workload.namespace
-    service = case.service_at(setting.address, place) if setting is not None else None
-    near = next((s for a in hosts(last) if (s := case.service_at(a, place)) is not None and s is not service), None)
-    advice = f"; {fields.name(near)} is in the cluster, and belongs in NO_PROXY" if near is not None else ""
+    rejection = _REJECTION_STATUS.search(last)
+    problem = f"refuses its requests ({rejection['status']})" if rejection else "does not respond"
+    namespace = workload.namespace
+    service = case.service_at(setting.address, namespace) if setting is not None else None
+    internal_service = next(
+        (s for a in hosts(last) if (s := case.service_at(a, namespace)) is not None and s is not service), None
+    )
+    advice = (
+        f"; {fields.name(internal_service)} is in the cluster, and belongs in NO_PROXY"
+        if internal_service is not None
+        else ""
+    )
     proxy = written(setting.address.host, setting.port) if setting is not None else ""
     return Finding(
         cause=Cause.DEPENDENCY_DOWN,
         object=None,
         confidence=80,
-        summary=f"the HTTP proxy {proxy} of {workload.ref} {how}{advice}: {message_of(last, 300)}",
+        summary=f"the HTTP proxy {proxy} of {workload.ref} {problem}{advice}: {message_of(last, 300)}",
         evidence=(
             *(citing.of_log(log, line) for log, line in lines[-2:]),
             *([setting.citation] if setting is not None else []),
@@ -65,7 +71,7 @@ def _finding(case: Case, workload: Workload, lines: list[tuple[Log, str]]) -> Fi
         facts={
             "dependency": proxy or "HTTP proxy",
             "dependent": workload.short,
-            "reason": (Failing.ERRORS if refused else Failing.UNREACHED).value,
+            "reason": (Failing.ERRORS if rejection else Failing.UNREACHED).value,
         },
         about=frozenset({workload.ref}),
         depends_on=frozenset({reference(service)} if service is not None else ()),

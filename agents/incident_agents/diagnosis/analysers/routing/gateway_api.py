@@ -1,4 +1,4 @@
-"""A route of the Gateway API is not accepted, or may not lead where it should: its gateway says so in its status.
+"""The status of a Gateway API route or listener shows that it is rejected or has unresolved references.
 
 Reasons: https://gateway-api.sigs.k8s.io/reference/spec/ (``RouteConditionReason``, ``ListenerConditionReason``)
 """
@@ -20,16 +20,15 @@ from incident_commander.evidence.lines import clean_line
 from incident_commander.ports import Object
 
 _GROUP = "gateway.networking.k8s.io"
-_ROUTES = ("HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute")
-_OF_ROUTES: Mapping[str, str] = {
+_ROUTE_KINDS = ("HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute")
+_ROUTE_REMEDIES: Mapping[str, str] = {
     "NotAllowedByListeners": Remedy(
-        "Let the listener of Gateway {gateway} take routes of namespace "
-        "{namespace}: spec.listeners[].allowedRoutes.namespaces (from: All, or a "
-        "Selector that this namespace matches).",
+        "Allow routes from namespace {namespace} on the listener of Gateway {gateway}: set "
+        "spec.listeners[].allowedRoutes.namespaces to from: All, or to a Selector that matches this namespace.",
         target="Gateway/{gateway}",
     ),
     "NoMatchingListenerHostname": Remedy(
-        "Make spec.hostnames of {kind} {name} fit the hostname of a listener of "
+        "Make spec.hostnames of {kind} {name} matchthe hostname of a listener of "
         "Gateway {gateway}, or add a listener for it.",
         target="{kind}/{name}",
     ),
@@ -38,37 +37,41 @@ _OF_ROUTES: Mapping[str, str] = {
         target="{kind}/{name}",
     ),
     "InvalidKind": Remedy(
-        "Correct kind and group in backendRefs of {kind} {name}: the gateway does not know that kind.",
+        "Correct kind and group in backendRefs of {kind} {name}: the gateway does not support that kind.",
         target="{kind}/{name}",
     ),
     "BackendNotFound": Remedy(
-        "Create the Service that backendRefs of {kind} {name} names, or correct the name there.", target="{kind}/{name}"
+        "Create the Service referenced in backendRefs of {kind} {name}, or correct the reference.",
+        target="{kind}/{name}",
     ),
-    "UnsupportedProtocol": "Correct appProtocol of the Service behind {kind} {name}: its gateway does not speak it.",
+    "UnsupportedProtocol": "Correct appProtocol of the Service behind {kind} {name}: the gateway does not support it.",
     "UnsupportedValue": Remedy(
-        "Take the field out of {kind} {name} that its message names: this gateway does not support it.",
+        "Remove the field named in the status message from {kind} {name}: this gateway does not support it.",
         target="{kind}/{name}",
     ),
     "IncompatibleFilters": Remedy(
-        "Keep one of the filters that exclude each other in {kind} {name}.", target="{kind}/{name}"
+        "Keep only one of the incompatible filters in {kind} {name}.", target="{kind}/{name}"
     ),
 }
-_OF_LISTENERS: Mapping[str, str] = {
+_LISTENER_REMEDIES: Mapping[str, str] = {
     "InvalidCertificateRef": Remedy(
-        "Create the TLS Secret that listener {listener} of Gateway {name} names "
-        "(certificateRefs), with tls.crt and tls.key.",
+        "Create the TLS Secret, with tls.crt and tls.key, that listener {listener} of Gateway {name} references in "
+        "certificateRefs.",
         target="Gateway/{name}",
     ),
-    "RefNotPermitted": "Create a ReferenceGrant in {there}: from Gateways of namespace {namespace} to {kind}s. Or keep "
-    "the {kind} in the namespace of the Gateway.",
+    "RefNotPermitted": (
+        "Create a ReferenceGrant in {target_namespace} from Gateways in namespace {namespace} to {kind}s. Or move "
+        "the {kind} to the Gateway's namespace."
+    ),
     "HostnameConflict": Remedy(
-        "Give the listeners of Gateway {name} on one port different hostnames.", target="Gateway/{name}"
+        "Use different hostnames for listeners of Gateway {name} that share a port.", target="Gateway/{name}"
     ),
     "ProtocolConflict": Remedy(
-        "Give the listeners of Gateway {name} on one port one protocol, or different ports.", target="Gateway/{name}"
+        "Use one protocol for listeners of Gateway {name} that share a port, or use different ports.",
+        target="Gateway/{name}",
     ),
     "PortUnavailable": Remedy(
-        "Give listener {listener} of Gateway {name} another port: this one is taken or not supported.",
+        "Give listener {listener} of Gateway {name} another port: this one is in use or not supported.",
         target="Gateway/{name}",
     ),
     "InvalidRouteKinds": Remedy(
@@ -78,40 +81,49 @@ _OF_LISTENERS: Mapping[str, str] = {
         "Correct the protocol of listener {listener} of Gateway {name}.", target="Gateway/{name}"
     ),
 }
-_REFUSED = {("Accepted", "False"), ("ResolvedRefs", "False")}
-_WRONG = {"parents": _REFUSED, "listeners": _REFUSED | {("Programmed", "False"), ("Conflicted", "True")}}
-_SURE, _WITHOUT_WORDS, _UNKNOWN = 88, 78, 70
+_REJECTED = {("Accepted", "False"), ("ResolvedRefs", "False")}
+_FAILED_CONDITIONS = {"parents": _REJECTED, "listeners": _REJECTED | {("Programmed", "False"), ("Conflicted", "True")}}
+_CONFIDENCE, _INFERRED_CONFIDENCE, _UNKNOWN_REASON_CONFIDENCE = 88, 78, 70
 
 
 def refused_routes(case: Case) -> Iterator[Finding]:
-    """One finding for each route and each listener that does not work."""
-    known = [*case.evidence.of(kinds.HTTP_ROUTE), *resources(case).values()]
-    for obj in (o for o in known if fields.text(o, "apiVersion").startswith(f"{_GROUP}/")):
-        if fields.text(obj, "kind") in _ROUTES:
-            said = next(_refusals(obj, "parents"), None)
-            found = _by_status(case, obj, *said) if said is not None else _ungranted(case, obj)
-            if found is not None:
-                yield found
+    """Yield a finding per failing route and per Gateway with a failing listener."""
+    objects = [*case.evidence.of(kinds.HTTP_ROUTE), *resources(case).values()]
+    for obj in (o for o in objects if fields.text(o, "apiVersion").startswith(f"{_GROUP}/")):
+        if fields.text(obj, "kind") in _ROUTE_KINDS:
+            failure = next(_list_failed_conditions(obj, "parents"), None)
+            finding = (
+                _report_route_condition(case, obj, *failure) if failure is not None else _find_missing_grant(case, obj)
+            )
+            if finding is not None:
+                yield finding
         elif fields.text(obj, "kind") == "Gateway":
-            yield from _listeners(obj)
+            yield from _check_listeners(obj)
 
 
-def _refusals(obj: Object, parts: str) -> Iterator[tuple[str, Object, Object]]:
-    """Path, parent or listener, and condition; what was said of an older generation counts no more."""
+def _list_failed_conditions(obj: Object, status_key: str) -> Iterator[tuple[str, Object, Object]]:
+    """Yield the field path, parent or listener, and condition of each failure in the current generation."""
     generation = fields.integer(obj, "metadata", "generation") or 0
-    for n, part in enumerate(fields.items(obj, "status", parts)):
-        for m, condition in enumerate(fields.items(part, "conditions")):
+    for n, entry in enumerate(fields.items(obj, "status", status_key)):
+        for m, condition in enumerate(fields.items(entry, "conditions")):
             current = (fields.integer(condition, "observedGeneration") or generation) >= generation
-            wrong = (fields.text(condition, "type"), fields.text(condition, "status")) in _WRONG[parts]
-            if current and wrong and condition.get("reason") != "Pending":
-                yield f"status.{parts}[{n}].conditions[{m}]", part, condition
+            failed = (fields.text(condition, "type"), fields.text(condition, "status")) in _FAILED_CONDITIONS[
+                status_key
+            ]
+            if current and failed and condition.get("reason") != "Pending":
+                yield f"status.{status_key}[{n}].conditions[{m}]", entry, condition
 
 
-def _by_status(case: Case, route: Object, path: str, parent: Object, condition: Object) -> Finding:
+def _report_route_condition(case: Case, route: Object, path: str, parent: Object, condition: Object) -> Finding:
     reason, message = fields.text(condition, "reason"), clean_line(fields.text(condition, "message"))
-    if reason == "RefNotPermitted" and (found := _ungranted(case, route)) is not None:
-        return _finding(
-            route, reason, message, _SURE, [citing.of_object(route, f"{path}.message"), *found.evidence], found.facts
+    if reason == "RefNotPermitted" and (missing_grant := _find_missing_grant(case, route)) is not None:
+        return _build_finding(
+            route,
+            reason,
+            message,
+            _CONFIDENCE,
+            [citing.of_object(route, f"{path}.message"), *missing_grant.evidence],
+            missing_grant.facts,
         )
     names = {
         "gateway": fields.text(parent, "parentRef", "name"),
@@ -119,13 +131,15 @@ def _by_status(case: Case, route: Object, path: str, parent: Object, condition: 
         "kind": fields.text(route, "kind"),
         "name": fields.name(route),
     }
-    remedy = _OF_ROUTES.get(
-        reason, Remedy("Correct in {kind} {name} what its message names.", target="{kind}/{name}")
+    remedy = _ROUTE_REMEDIES.get(
+        reason, Remedy("Fix the error reported in the status of {kind} {name}.", target="{kind}/{name}")
     ).format_map(names)
-    return _finding(route, reason, message, _SURE, [citing.of_object(route, f"{path}.message")], {"remedy": remedy})
+    return _build_finding(
+        route, reason, message, _CONFIDENCE, [citing.of_object(route, f"{path}.message")], {"remedy": remedy}
+    )
 
 
-def _finding(
+def _build_finding(
     route: Object, reason: str, message: str, confidence: int, evidence: list[Citation], facts: Mapping[str, str]
 ) -> Finding:
     kind = fields.text(route, "kind")
@@ -134,89 +148,114 @@ def _finding(
         Cause.GATEWAY_MISROUTED,
         route,
         confidence=confidence,
-        summary=f"{kind} {fields.name(route)} does not lead where it should ({reason}): {message}",
+        summary=f"{kind} {fields.name(route)} does not route traffic ({reason}): {message}",
         evidence=evidence,
         facts={"route": host, **facts},
     )
 
 
-def _ungranted(case: Case, route: Object) -> Finding | None:
-    """It leads into another namespace, and nobody there allows that: https://gateway-api.sigs.k8s.io/api-types/referencegrant/"""
+def _find_missing_grant(case: Case, route: Object) -> Finding | None:
+    """Detect a backend in another namespace that no ReferenceGrant permits.
+
+    https://gateway-api.sigs.k8s.io/api-types/referencegrant/
+    """
     grants = [o for o in resources(case).values() if fields.text(o, "kind") == "ReferenceGrant"]
     if f"referencegrants.{_GROUP}" not in case.evidence.objects:
         return None
-    kind, home = fields.text(route, "kind"), fields.namespace(route)
+    kind, route_namespace = fields.text(route, "kind"), fields.namespace(route)
     for n, rule in enumerate(fields.items(route, "spec", "rules")):
         for m, ref in enumerate(fields.items(rule, "backendRefs")):
-            place, name = fields.text(ref, "namespace") or home, fields.text(ref, "name")
-            there = [grant for grant in grants if fields.namespace(grant) == place]
-            if place == home or any(_grants(grant, kind, home, ref) for grant in there):
+            namespace, name = fields.text(ref, "namespace") or route_namespace, fields.text(ref, "name")
+            candidates = [grant for grant in grants if fields.namespace(grant) == namespace]
+            if namespace == route_namespace or any(
+                _is_granted(grant, kind, route_namespace, ref) for grant in candidates
+            ):
                 continue
-            near = next(
-                (g for g in there if any(t.get("kind") == "Service" for t in fields.items(g, "spec", "to"))), None
+            closest = next(
+                (g for g in candidates if any(t.get("kind") == "Service" for t in fields.items(g, "spec", "to"))), None
             )
-            sources = ", ".join(sorted({fields.text(f, "namespace") for f in fields.items(near, "spec", "from")}))
-            if near is not None:
-                told = f"ReferenceGrant {fields.name(near)} there permits {sources or 'nobody'}"
+            sources = ", ".join(sorted({fields.text(f, "namespace") for f in fields.items(closest, "spec", "from")}))
+            if closest is not None:
+                detail = (
+                    f"ReferenceGrant {fields.name(closest)} there permits {sources or 'no namespace'}, not "
+                    f"{route_namespace}"
+                )
                 remedy = Remedy(
-                    f"Add namespace {home} to spec.from of ReferenceGrant {fields.name(near)} in {place}.",
-                    target=f"ReferenceGrant/{fields.name(near)}",
+                    f"Add namespace {route_namespace} to spec.from of ReferenceGrant {fields.name(closest)} in "
+                    f"{namespace}.",
+                    target=f"ReferenceGrant/{fields.name(closest)}",
                 )
             else:
-                told = "no ReferenceGrant there permits it"
-                remedy = f"Create a ReferenceGrant in {place}: from {kind}s of namespace {home} to Services."
-            return _finding(
+                detail = f"no ReferenceGrant there permits {route_namespace}"
+                remedy = (
+                    f"Create a ReferenceGrant in {namespace} from {kind}s in namespace {route_namespace} to Services."
+                )
+            return _build_finding(
                 route,
                 "RefNotPermitted",
-                f"it sends to Service {name} in namespace {place}, and {told}, not {home}",
-                _WITHOUT_WORDS,
+                f"it references Service {name} in namespace {namespace}, but {detail}",
+                _INFERRED_CONFIDENCE,
                 [
                     citing.of_object(route, f"spec.rules[{n}].backendRefs[{m}]"),
-                    *([citing.of_object(near, "spec.from")] if near is not None else []),
+                    *([citing.of_object(closest, "spec.from")] if closest is not None else []),
                 ],
-                {"backend": f"{place}/{name}", "remedy": remedy},
+                {"backend": f"{namespace}/{name}", "remedy": remedy},
             )
     return None
 
 
-def _grants(grant: Object, kind: str, home: str, ref: dict[str, Any]) -> bool:
-    source = any(
-        (fields.text(one, "kind"), fields.text(one, "namespace")) == (kind, home)
-        for one in fields.items(grant, "spec", "from")
+def _is_granted(grant: Object, kind: str, route_namespace: str, ref: dict[str, Any]) -> bool:
+    allows_source = any(
+        (fields.text(entry, "kind"), fields.text(entry, "namespace")) == (kind, route_namespace)
+        for entry in fields.items(grant, "spec", "from")
     )
-    wanted = fields.text(ref, "kind") or "Service"
-    return source and any(
-        fields.text(one, "kind") == wanted and fields.text(one, "name") in ("", fields.text(ref, "name"))
-        for one in fields.items(grant, "spec", "to")
+    backend_kind = fields.text(ref, "kind") or "Service"
+    return allows_source and any(
+        fields.text(entry, "kind") == backend_kind and fields.text(entry, "name") in ("", fields.text(ref, "name"))
+        for entry in fields.items(grant, "spec", "to")
     )
 
 
-def _listeners(gateway: Object) -> Iterator[Finding]:
-    """The first that does not work, by a reason that is known if there is one: ``Invalid`` follows from the others."""
-    said = sorted(_refusals(gateway, "listeners"), key=lambda one: fields.text(one[2], "reason") not in _OF_LISTENERS)
-    for path, listener, condition in said[:1]:
-        name, which, reason = fields.name(gateway), fields.text(listener, "name"), fields.text(condition, "reason")
-        ref = _foreign(gateway, which) if reason == "RefNotPermitted" else {}
-        kind, there = fields.text(ref, "kind") or "Secret", fields.text(ref, "namespace")
-        named = f"; it names {kind} {fields.text(ref, 'name')} in namespace {there}" if ref else ""
-        remedy = _OF_LISTENERS.get(
-            reason,
-            Remedy("Correct in listener {listener} of Gateway {name} what its message names.", target="Gateway/{name}"),
+def _check_listeners(gateway: Object) -> Iterator[Finding]:
+    """Report the first failing listener, preferring a known reason because ``Invalid`` only follows from those."""
+    failures = sorted(
+        _list_failed_conditions(gateway, "listeners"),
+        key=lambda failure: fields.text(failure[2], "reason") not in _LISTENER_REMEDIES,
+    )
+    for path, listener, condition in failures[:1]:
+        name, listener_name, reason = (
+            fields.name(gateway),
+            fields.text(listener, "name"),
+            fields.text(condition, "reason"),
         )
-        names = {"name": name, "namespace": fields.namespace(gateway), "there": there or "the other namespace"}
+        ref = _find_cross_namespace_certificate(gateway, listener_name) if reason == "RefNotPermitted" else {}
+        kind, target_namespace = fields.text(ref, "kind") or "Secret", fields.text(ref, "namespace")
+        detail = f"; it references {kind} {fields.text(ref, 'name')} in namespace {target_namespace}" if ref else ""
+        remedy = _LISTENER_REMEDIES.get(
+            reason,
+            Remedy(
+                "Fix the error reported in the status of listener {listener} of Gateway {name}.",
+                target="Gateway/{name}",
+            ),
+        )
+        names = {
+            "name": name,
+            "namespace": fields.namespace(gateway),
+            "target_namespace": target_namespace or "the other namespace",
+        }
         yield of_object(
             Cause.GATEWAY_MISROUTED,
             gateway,
-            confidence=_SURE if reason in _OF_LISTENERS else _UNKNOWN,
-            summary=f"listener {which} of Gateway {name} does not work ({reason}): "
-            f"{clean_line(fields.text(condition, 'message'))}{named}",
+            confidence=_CONFIDENCE if reason in _LISTENER_REMEDIES else _UNKNOWN_REASON_CONFIDENCE,
+            summary=f"listener {listener_name} of Gateway {name} does not work ({reason}): "
+            f"{clean_line(fields.text(condition, 'message'))}{detail}",
             evidence=[citing.of_object(gateway, f"{path}.message")],
-            facts={"route": which, "remedy": remedy.format(listener=which, kind=kind, **names)},
+            facts={"route": listener_name, "remedy": remedy.format(listener=listener_name, kind=kind, **names)},
         )
 
 
-def _foreign(gateway: Object, listener: str) -> Object:
-    """The first certificate of a listener that is in another namespace."""
-    specs = (one for one in fields.items(gateway, "spec", "listeners") if fields.text(one, "name") == listener)
-    refs = (ref for one in specs for ref in fields.items(one, "tls", "certificateRefs"))
+def _find_cross_namespace_certificate(gateway: Object, listener: str) -> Object:
+    """Return the listener's first certificate reference to another namespace, or an empty object."""
+    specs = (spec for spec in fields.items(gateway, "spec", "listeners") if fields.text(spec, "name") == listener)
+    refs = (ref for spec in specs for ref in fields.items(spec, "tls", "certificateRefs"))
     return next((ref for ref in refs if fields.text(ref, "namespace") not in ("", fields.namespace(gateway))), {})

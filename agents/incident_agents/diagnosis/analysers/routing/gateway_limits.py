@@ -1,4 +1,4 @@
-"""A gateway turns requests away for a limit of its own: headers, bodies, or how many come. All pods are well."""
+"""A gateway rejects requests to healthy pods because of its header, body, timeout or rate limits."""
 
 from __future__ import annotations
 
@@ -31,60 +31,59 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_FELT, _UNASKED, _HEARD = 80, 76, 44
-"""Where much fails at it or an alert tells of what it serves; where nobody ever chose the limit, and it goes on; and
-elsewhere: a limit is often meant."""
-_PERHAPS, _OFTEN = 54, 5
+_IMPACT_CONFIDENCE, _DEFAULT_LIMIT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 80, 76, 44
+"""Confidence with visible impact, with repeated hits of a default limit, and otherwise (limits are often intended)."""
+_AMBIGUOUS_CONFIDENCE, _MIN_ERRORS = 54, 5
 _HOST = re.compile(r'\b(?:host|server): "?(?P<host>[\w.-]+)')
 
 
 @dataclass(frozen=True, slots=True)
 class _Limit:
-    """``setting`` is nginx's own, ``annotation`` that of ingress-nginx, which says it for one Ingress:
+    """A gateway limit, with its nginx directive (``setting``) and its per-Ingress ingress-nginx ``annotation``.
+
     https://github.com/kubernetes/ingress-nginx/blob/main/docs/user-guide/nginx-configuration/annotations.md
     """
 
     resource: str
     phrases: Phrases
-    words: str
+    summary: str
     annotation: str
     setting: str
     has_default: bool = True
-    """Whether there is one that nobody chose."""
-    instead: str = "or have less sent"
-    rivalled: bool = False
-    """Whether it may as well be an effect: of a server that hangs."""
+    """Whether the limit applies even if it is not configured."""
+    instead: str = "or send less data"
+    may_be_symptom: bool = False
+    """Whether a hung backend could also be the reason that the limit is reached."""
 
 
 _LIMITS = (
     _Limit(
         "headerLength",
         phrases("HeaderTooLong"),
-        "answers with 502, because headers (cookies) of what is behind it are longer than its buffer",
+        "returns 502 because the backend's response headers (cookies) exceed its buffer",
         "proxy-buffer-size",
         "proxy_buffer_size",
     ),
     _Limit(
         "bodySize",
         phrases("BodyTooLarge"),
-        "refuses requests with 413, because their body is larger than it allows",
+        "returns 413 because request bodies exceed its size limit",
         "proxy-body-size",
         "client_max_body_size",
     ),
     _Limit(
         "answerTime",
         phrases("AnswerLate"),
-        "answers with 504, because what is behind it takes longer than it waits (60 s, unless somebody set it)",
+        "returns 504 because the backend exceeds its read timeout (60 s by default)",
         "proxy-read-timeout",
         "proxy_read_timeout",
-        instead="if these requests need that long, else make them faster",
-        rivalled=True,
+        instead="if these requests need that long; otherwise make them faster",
+        may_be_symptom=True,
     ),
     _Limit(
         "answerTime",
         phrases("UpgradedConnectionIdle"),
-        "ends connections, as those of WebSockets, on which nothing was said for longer than it waits (60 s, unless "
-        "somebody set it)",
+        "closes connections, such as WebSockets, that are idle for longer than its read timeout (60 s by default)",
         "proxy-read-timeout",
         "proxy_read_timeout",
         instead="or have one side send a ping more often",
@@ -92,7 +91,7 @@ _LIMITS = (
     _Limit(
         "requestRate",
         phrases("GatewayBusy"),
-        "refuses requests, because there are more than it allows for one client",
+        "rejects requests that exceed its per-client rate limit",
         "limit-rps",
         "limit_req",
         has_default=False,
@@ -101,75 +100,78 @@ _LIMITS = (
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each gateway and limit, and for each server that ends connections before its gateway."""
+    """Yield a finding per gateway and limit, and per backend that closes connections before its gateway does."""
     yield from closed_early(case)
     yield from ended_early(case)
     for gateway in case.workloads:
         if "ingress-nginx" in gateway.name or "nginx" in gateway.image:
             yield from suffered(case, gateway)
         for limit in _LIMITS:
-            if heard := said(case, gateway, limit.phrases):
-                yield _finding(case, gateway, limit, heard)
+            if errors := said(case, gateway, limit.phrases):
+                yield _build_finding(case, gateway, limit, errors)
 
 
-def _finding(case: Case, gateway: Workload, limit: _Limit, heard: list[tuple[Log, str]]) -> Finding:
-    log, line = heard[-1]
-    host = found["host"] if (found := _HOST.search(line)) is not None else ""
-    route = _route(case, host)
-    acted_on = route if route is not None else gateway.object
-    where = f"annotation nginx.ingress.kubernetes.io/{limit.annotation} of Ingress" if route is not None else ""
-    place = fields.namespace(acted_on)
-    felt = failing(case, gateway) is not None or any(
-        fires(case, alert) and not of_objects(alert) and alert.labels.get("namespace") == place for alert in case.alerts
+def _build_finding(case: Case, gateway: Workload, limit: _Limit, errors: list[tuple[Log, str]]) -> Finding:
+    log, line = errors[-1]
+    host = match["host"] if (match := _HOST.search(line)) is not None else ""
+    route = _find_ingress(case, host)
+    target = route if route is not None else gateway.object
+    annotation = f"annotation nginx.ingress.kubernetes.io/{limit.annotation} of Ingress" if route is not None else ""
+    namespace = fields.namespace(target)
+    has_impact = failing(case, gateway) is not None or any(
+        fires(case, alert) and not of_objects(alert) and alert.labels.get("namespace") == namespace
+        for alert in case.alerts
     )
-    default = limit.has_default and route is not None and not _chosen(case, gateway, route, limit)
-    unasked = default and _times(case, gateway, limit) >= _OFTEN
+    default = limit.has_default and route is not None and not _is_configured(case, gateway, route, limit)
+    hits_default = default and _count_errors(case, gateway, limit) >= _MIN_ERRORS
     return of_object(
         Cause.RESOURCE_LIMIT_REACHED,
-        acted_on,
-        confidence=_confidence(limit, felt=felt, unasked=unasked),
-        summary=f"{gateway.ref} {limit.words}{f' ({host})' if host else ''}",
+        target,
+        confidence=_rate_confidence(limit, has_impact=has_impact, hits_default=hits_default),
+        summary=f"{gateway.ref} {limit.summary}{f' ({host})' if host else ''}",
         evidence=[citing.of_log(log, line)],
         facts={
             "resource": limit.resource,
-            "remedy": f"Raise {where or limit.setting + ' of'} {fields.name(acted_on)}, {limit.instead}.",
-            "avoid": f"a restart of what is behind it{'' if limit.rivalled else ': it answers as it should'}",
+            "remedy": f"Raise {annotation or limit.setting + ' of'} {fields.name(target)}, {limit.instead}.",
+            "avoid": f"restarting the backend{'' if limit.may_be_symptom else ': it responds correctly'}",
         },
-        about=[gateway, *_behind(case, route)],
+        about=[gateway, *_list_backend_refs(case, route)],
     )
 
 
-def _confidence(limit: _Limit, *, felt: bool, unasked: bool) -> int:
-    if limit.rivalled:
-        return _PERHAPS if unasked else _HEARD
-    return _FELT if felt else _UNASKED if unasked else _HEARD
+def _rate_confidence(limit: _Limit, *, has_impact: bool, hits_default: bool) -> int:
+    if limit.may_be_symptom:
+        return _AMBIGUOUS_CONFIDENCE if hits_default else _NO_IMPACT_CONFIDENCE
+    return _IMPACT_CONFIDENCE if has_impact else _DEFAULT_LIMIT_CONFIDENCE if hits_default else _NO_IMPACT_CONFIDENCE
 
 
-def _chosen(case: Case, gateway: Workload, route: Object, limit: _Limit) -> bool:
-    """Whether somebody set the limit, for that Ingress or for all of the gateway; else it is the gateway's default."""
-    noted = fields.strings(route, "metadata", "annotations")
-    for_all = (c for c in case.evidence.of(kinds.CONFIG_MAP) if fields.namespace(c) == gateway.namespace)
-    return any(key.endswith(f"/{limit.annotation}") for key in noted) or any(
-        limit.annotation in fields.strings(one, "data") for one in for_all
+def _is_configured(case: Case, gateway: Workload, route: Object, limit: _Limit) -> bool:
+    """Return True if the limit is set on the Ingress or in the gateway's ConfigMap."""
+    annotation_map = fields.strings(route, "metadata", "annotations")
+    config_maps = (c for c in case.evidence.of(kinds.CONFIG_MAP) if fields.namespace(c) == gateway.namespace)
+    return any(key.endswith(f"/{limit.annotation}") for key in annotation_map) or any(
+        limit.annotation in fields.strings(config_map, "data") for config_map in config_maps
     )
 
 
-def _times(case: Case, gateway: Workload, limit: _Limit) -> int:
-    return sum(remark.count for listened in case.listen_to(gateway) for remark in listened.heard(limit.phrases))
+def _count_errors(case: Case, gateway: Workload, limit: _Limit) -> int:
+    return sum(
+        line_group.count for indexed_log in case.listen_to(gateway) for line_group in indexed_log.heard(limit.phrases)
+    )
 
 
-def _route(case: Case, host: str) -> Object | None:
-    """The Ingress for a host."""
+def _find_ingress(case: Case, host: str) -> Object | None:
+    """Return the first Ingress with a rule for the host."""
     for ingress in case.evidence.of(kinds.INGRESS) if host else ():
         if any(fields.text(rule, "host") == host for rule in fields.items(ingress, "spec", "rules")):
             return ingress
     return None
 
 
-def _behind(case: Case, ingress: Object | None) -> Iterator[str]:
-    """The Services and workloads that an Ingress leads to."""
-    for _, named in backends(ingress) if ingress is not None else ():
-        service = case.find(kinds.SERVICE, fields.namespace(ingress or {}), fields.text(named, "name"))
+def _list_backend_refs(case: Case, ingress: Object | None) -> Iterator[str]:
+    """Yield references to the Ingress's backend Services and their workloads."""
+    for _, service_ref in backends(ingress) if ingress is not None else ():
+        service = case.find(kinds.SERVICE, fields.namespace(ingress or {}), fields.text(service_ref, "name"))
         if service is not None:
-            behind = behind_service(case, service)
-            yield from (reference(service), *([behind.ref] if behind is not None else []))
+            backend = behind_service(case, service)
+            yield from (reference(service), *([backend.ref] if backend is not None else []))

@@ -1,4 +1,4 @@
-"""A gateway's configuration sends a path to the wrong Service: its route is named after one and leads to another."""
+"""A gateway routes a path to the wrong Service: the route is named after one Service but targets another."""
 
 from __future__ import annotations
 
@@ -28,63 +28,66 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.CONFIG_MAP, kinds.SERVICE)),
 )
 
-_ELSEWHERE_TOO = 32
-"""The path is named after a Service that another route leads to."""
-_REACHED = 62
-"""Another route leads to whom others call so: he may have got a second name."""
-_NARROWER = 40
-"""The path or name says more than the Service: /orders/export may well be of whoever makes exports."""
-_NOBODY_LOST = 44
-"""The other namespace was not read, and nobody says that the name does not resolve."""
+_ALREADY_ROUTED_CONFIDENCE = 32
+"""Confidence when the path is named after a Service that another route already targets."""
+_ALIAS_CONFIDENCE = 62
+"""Confidence when other clients use this name for a Service that another route targets. It may be an alias."""
+_SUBPATH_CONFIDENCE = 40
+"""Confidence when the route is more specific than the Service name: /orders/export may belong to an exporter."""
+_UNCONFIRMED_CONFIDENCE = 44
+"""Confidence when the other namespace was not collected and no lookup failure is logged."""
 _PLAIN = frozenset({"route", "router", "cluster", "path", "rule", "upstream", "backend", "proxy", "default", "public"})
-_HIDDEN = 2
-"""One alone may differ by its method or host."""
-_MANY, _MOST, _SHORTEST = 4, 0.8, 4
+_MIN_SHADOWED_ROUTES = 2
+"""A single shadowed route may differ by method or host."""
+_MIN_CONVENTION_ROUTES, _MIN_CONVENTION_RATIO, _MIN_PREFIX_LENGTH = 4, 0.8, 4
 
 
 @dataclass(frozen=True, slots=True)
-class _Others:
-    """The other routes of a configuration. ``known``: the Services that may be meant, each with its own words."""
+class _Conventions:
+    """Naming conventions of a gateway's routes. ``known`` maps candidate Services to the words in their names."""
 
     known: dict[str, tuple[Object, frozenset[str]]]
     reached: frozenset[str]
-    """The hosts that they lead to."""
-    to_the_word: bool
-    """Whether they are named after the whole names of the Services that they lead to."""
-    akin: bool
-    """Whether they are named after these Services at least in part: /devices leads to device-registry."""
+    """The hosts that the routes target."""
+    uses_full_names: bool
+    """Whether routes contain the full names of their backend Services."""
+    uses_partial_names: bool
+    """Whether routes contain at least part of those names, as /devices does for device-registry."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and route that leads elsewhere."""
+    """Yield a finding per gateway and misdirected route."""
     for workload in case.workloads:
         for entries in configured(case, workload):
-            if (taken := _taken(case, workload, entries)) is not None:
-                yield taken
-            others = _others(case, workload.namespace, entries)
+            if (shadowing := _find_shadowing_route(case, workload, entries)) is not None:
+                yield shadowing
+            conventions = _infer_conventions(case, workload.namespace, entries)
             for entry in entries:
-                if (found := _judge(case, workload, entry, others)) is not None:
-                    yield found
+                if (finding := _check_route(case, workload, entry, conventions)) is not None:
+                    yield finding
 
 
-def _taken(case: Case, workload: Workload, routes: list[Entry]) -> Finding | None:
-    """A route of everything below a path, in front of others of such paths: the first one that fits is taken.
+def _find_shadowing_route(case: Case, workload: Workload, routes: list[Entry]) -> Finding | None:
+    """Detect a wildcard route that precedes, and so shadows, more specific routes.
 
-    So it is with Ant patterns (``/api/**``), which Spring's gateways and Zuul have; others prefer the longest path.
+    With Ant patterns (``/api/**``, used by Spring gateways and Zuul) the first match wins. Other gateways prefer the
+    longest path.
     """
     for n, route in enumerate(routes):
         for path in (p for p in route.said.split() if p.endswith("/**")):
-            later = [r for r in routes[n + 1 :] if r.host != route.host and _is_below(path, r)]
-            if len(later) >= _HIDDEN:
-                missed = _refused_below(case, path)
+            shadowed = [r for r in routes[n + 1 :] if r.host != route.host and _is_below(path, r)]
+            if len(shadowed) >= _MIN_SHADOWED_ROUTES:
+                not_found = _cite_not_found_below(case, path)
                 return of_workload(
                     Cause.GATEWAY_MISROUTED,
                     workload,
-                    confidence=88 if missed else 46,
-                    summary=f"{workload.ref} sends all of {path} to {route.to}: that route stands in front of "
-                    f"{len(later)} others of such paths, as to {', '.join(r.host for r in later[:3])}",
-                    evidence=[route.citation, *missed],
-                    facts={"route": path, "backend": route.to, "expected": later[0].host},
+                    confidence=88 if not_found else 46,
+                    summary=(
+                        f"{workload.ref} sends all of {path} to {route.to}: that route shadows {len(shadowed)} more "
+                        f"specific routes, including those to {', '.join(r.host for r in shadowed[:3])}"
+                    ),
+                    evidence=[route.citation, *not_found],
+                    facts={"route": path, "backend": route.to, "expected": shadowed[0].host},
                 )
     return None
 
@@ -93,116 +96,146 @@ def _is_below(path: str, route: Entry) -> bool:
     return any(other.startswith(path.removesuffix("**")) and other != path for other in route.said.split())
 
 
-def _refused_below(case: Case, path: str) -> list[Citation]:
-    """A request that somebody does not know, of a path below."""
-    for listened in (log for workload in case.workloads for log in case.listen_to(workload)):
-        for remark in listened.heard(UNKNOWN):
-            if f"/{refused(remark.line).lstrip('/')}".startswith(path.removesuffix("**")):
-                return [citing.of_log(listened.log, remark.line)]
+def _cite_not_found_below(case: Case, path: str) -> list[Citation]:
+    """Cite a not-found response for a request under the wildcard path."""
+    for indexed_log in (log for workload in case.workloads for log in case.listen_to(workload)):
+        for line_group in indexed_log.heard(UNKNOWN):
+            if f"/{refused(line_group.line).lstrip('/')}".startswith(path.removesuffix("**")):
+                return [citing.of_log(indexed_log.log, line_group.line)]
     return []
 
 
-def _judge(case: Case, workload: Workload, route: Entry, others: _Others) -> Finding | None:
+def _check_route(case: Case, workload: Workload, route: Entry, conventions: _Conventions) -> Finding | None:
     address = next(iter(in_value(route.to)), None)
-    wrong = _wrong(case, workload, route, address, others) if address is not None else None
-    if wrong is None:
+    mismatch = _find_mismatch(case, workload, route, address, conventions) if address is not None else None
+    if mismatch is None:
         return None
-    confidence, words, expected = wrong
+    confidence, detail, expected = mismatch
     return of_workload(
         Cause.GATEWAY_MISROUTED,
         workload,
         case.sick_of(workload),
         confidence=confidence,
-        summary=f"{workload.ref} sends {route.said or 'requests'} to {route.to}{words}",
+        summary=f"{workload.ref} sends {route.said or 'requests'} to {route.to}{detail}",
         evidence=[route.citation],
         facts={"route": route.said, "backend": route.to, "expected": expected},
     )
 
 
-def _known(case: Case, place: str, routes: list[Entry]) -> dict[str, tuple[Object, frozenset[str]]]:
-    """The Services of the gateway's namespace, and of those that its routes lead to."""
+def _index_services(case: Case, namespace: str, routes: list[Entry]) -> dict[str, tuple[Object, frozenset[str]]]:
+    """Index the Services in the gateway's namespace and in the namespaces that its routes target."""
     hosts = (address.host.split(".") for route in routes for address in in_value(route.to))
-    found: dict[str, tuple[Object, frozenset[str]]] = {}
-    for there in dict.fromkeys((place, *(labels[1] for labels in hosts if len(labels) > 1))):
-        found = services(case, there) | found
-    return found
+    by_name: dict[str, tuple[Object, frozenset[str]]] = {}
+    for candidate in dict.fromkeys((namespace, *(labels[1] for labels in hosts if len(labels) > 1))):
+        by_name = services(case, candidate) | by_name
+    return by_name
 
 
-def _others(case: Case, place: str, routes: list[Entry]) -> _Others:
-    known = _known(case, place, routes)
+def _infer_conventions(case: Case, namespace: str, routes: list[Entry]) -> _Conventions:
+    candidates = _index_services(case, namespace, routes)
     hosts: dict[str, list[frozenset[str]]] = {}
     for route in routes:
         hosts.setdefault(route.host, []).append(words(route.said))
-    # Services that a route leads to which is not named after another one alone.
+    # Exclude Services whose routes are all named after a different Service.
     reached = frozenset(
         host
-        for host, said in hosts.items()
-        if host not in known or any(known[host][1] & s or not fitting(known, s) for s in said)
+        for host, route_words in hosts.items()
+        if host not in candidates or any(candidates[host][1] & s or not fitting(candidates, s) for s in route_words)
     )
-    pairs = [(known[host][1], own) for host, said in hosts.items() if host in known for own in said]
-    whole, akin = sum(own <= said for own, said in pairs), sum(_akin(own, said) for own, said in pairs)
-    enough = max(_MANY, _MOST * len(pairs))
-    return _Others(known, reached, whole >= enough, akin >= enough)
+    pairs = [
+        (candidates[host][1], tokens)
+        for host, route_words in hosts.items()
+        if host in candidates
+        for tokens in route_words
+    ]
+    full_matches, partial_matches = (
+        sum(tokens <= route_words for tokens, route_words in pairs),
+        sum(_has_similar_word(tokens, route_words) for tokens, route_words in pairs),
+    )
+    threshold = max(_MIN_CONVENTION_ROUTES, _MIN_CONVENTION_RATIO * len(pairs))
+    return _Conventions(candidates, reached, full_matches >= threshold, partial_matches >= threshold)
 
 
-def _akin(own: frozenset[str], said: frozenset[str]) -> bool:
-    """Whether a word of the Service's name is said, or at least its beginning."""
-    return any(word == one or (len(one) >= _SHORTEST and word.startswith(one)) for one in said for word in own)
+def _has_similar_word(service_words: frozenset[str], route_words: frozenset[str]) -> bool:
+    """Return True if the route contains a word of the Service name, or a prefix of one."""
+    return any(
+        word == token or (len(token) >= _MIN_PREFIX_LENGTH and word.startswith(token))
+        for token in route_words
+        for word in service_words
+    )
 
 
-def _wrong(
-    case: Case, workload: Workload, route: Entry, address: Address, others: _Others
+def _find_mismatch(
+    case: Case, workload: Workload, route: Entry, address: Address, conventions: _Conventions
 ) -> tuple[int, str, str] | None:
-    """How sure, in what words, and what was expected; None when nothing speaks against the route."""
-    said, named, known, place = words(route.said), words(route.named), others.known, workload.namespace
+    """Return the confidence, summary suffix and expected backend of a misdirected route, or None if it looks right."""
+    route_words, name_words, candidates, namespace = (
+        words(route.said),
+        words(route.named),
+        conventions.known,
+        workload.namespace,
+    )
     host = address.host.split(".")[0]
     if is_outside(case, address.host):
-        return None  # a redirect, or what somebody else serves under a path of ours
-    there = case.service_at(address, place)
-    elsewhere = there is None and (is_ip(address.host) or "." in address.host.removesuffix(".svc.cluster.local"))
-    wanted = [name for name in not_of(case, workload, place, fitting(known, named)) if name != host]
-    if host in known and elsewhere and not is_ip(address.host):
+        return None  # a redirect, or a third-party service mounted under a local path
+    resolved = case.service_at(address, namespace)
+    elsewhere = resolved is None and (is_ip(address.host) or "." in address.host.removesuffix(".svc.cluster.local"))
+    expected = [name for name in not_of(case, workload, namespace, fitting(candidates, name_words)) if name != host]
+    if host in candidates and elsewhere and not is_ip(address.host):
         unresolved = [c for c in case.complaints[workload.ref] if c.of_name and c.address.host == address.host]
-        tail = f", where no such Service is to be found; {place} has one"
-        return (88 if unresolved else _NOBODY_LOST), tail, f"{host}.{place}"
-    if host in known and not wanted and others.akin and not _akin(known[host][1], said):
-        # Nobody else leads to shiftplan, and /shifts to the console.
-        wanted = [name for name, (_, own) in known.items() if name not in others.reached and _akin(own, named)]
-        wanted = [name for name in wanted if not kind_of_service(case, known[name][0])]  # nobody routes to databases
-        wanted = not_of(case, workload, place, wanted)[:1] if len(wanted) == 1 else []
-    if host in known:
-        service, own = known[host]
-        called = alias(case, named, workload) if not wanted and not own & said else host
-        if called in known and called != host:
-            confidence = 84 if called not in others.reached else _REACHED
-            return confidence, f"; others call {called} so", called
-        offered = ports_of(service)
-        # /orders may lead to orders-green, but not where each other route bears the name of its Service.
-        if wanted and not (own <= said if others.to_the_word else own & said):
-            # /customers/7/orders may well be of orders: while another route leads to customers, nobody misses it.
-            confidence = _NARROWER if _narrower(route.named, known[wanted[0]][1]) else 84
-            confidence = confidence if wanted[0] not in others.reached else _ELSEWHERE_TOO
-            return confidence, f"; its name and path mean Service {wanted[0]}", wanted[0]
-        # Where others were given the same port it is the Service that is wrong.
-        others_ask = any(p == address.port and caller is not workload for caller, p in ports_given(case, service))
-        if address.port is not None and offered and address.port not in offered and not others_ask:
-            ports = ", ".join(str(n) for n in offered[:4])
-            return 82, f", but that Service offers {ports}", ports
+        detail = f", but no such Service was found there; {namespace} has one"
+        return (88 if unresolved else _UNCONFIRMED_CONFIDENCE), detail, f"{host}.{namespace}"
+    if (
+        host in candidates
+        and not expected
+        and conventions.uses_partial_names
+        and not _has_similar_word(candidates[host][1], route_words)
+    ):
+        # Example: no route targets shiftplan, and /shifts targets the console.
+        expected = [
+            name
+            for name, (_, service_words) in candidates.items()
+            if name not in conventions.reached and _has_similar_word(service_words, name_words)
+        ]
+        # databases are not route targets
+        expected = [name for name in expected if not kind_of_service(case, candidates[name][0])]
+        expected = not_of(case, workload, namespace, expected)[:1] if len(expected) == 1 else []
+    if host in candidates:
+        service, service_words = candidates[host]
+        aliased = alias(case, name_words, workload) if not expected and not service_words & route_words else host
+        if aliased in candidates and aliased != host:
+            confidence = 84 if aliased not in conventions.reached else _ALIAS_CONFIDENCE
+            return confidence, f"; other clients use that name for {aliased}", aliased
+        exposed = ports_of(service)
+        # /orders may target orders-green, unless the other routes use full Service names.
+        if expected and not (
+            service_words <= route_words if conventions.uses_full_names else service_words & route_words
+        ):
+            # /customers/7/orders may belong to orders, provided another route targets customers.
+            confidence = _SUBPATH_CONFIDENCE if _is_more_specific(route.named, candidates[expected[0]][1]) else 84
+            confidence = confidence if expected[0] not in conventions.reached else _ALREADY_ROUTED_CONFIDENCE
+            return confidence, f"; its name and path suggest Service {expected[0]}", expected[0]
+        # If other clients use the same port, the Service is at fault.
+        port_is_shared = any(p == address.port and caller is not workload for caller, p in ports_given(case, service))
+        if address.port is not None and exposed and address.port not in exposed and not port_is_shared:
+            ports = ", ".join(str(n) for n in exposed[:4])
+            return 82, f", but that Service exposes {ports}", ports
         return None
-    if wanted:
-        return 84, f", which does not exist; its name and path mean Service {wanted[0]}", wanted[0]
+    if expected:
+        return 84, f", which does not exist; its name and path suggest Service {expected[0]}", expected[0]
     if any(w.name == host for w in case.workloads):
-        return None  # the name is right: its Service is what is missing
-    if not elsewhere and known:
+        return None  # the name is correct, but its Service is missing
+    if not elsewhere and candidates:
         return 66, ", which does not exist", ""
     return None
 
 
-def _narrower(named: str, own: frozenset[str]) -> bool:
-    """Whether more is named than a Service, as in /orders/export or order-invoices, and not in /orders/*."""
-    path = next((part for part in named.split() if part.startswith("/")), "")
-    parts = [words(part) for part in path.split("/") if not part.startswith(("{", ":", "("))]  # whatever stands there
-    last = max((n for n, part in enumerate(parts) if part & own), default=None)
+def _is_more_specific(route_name: str, service_words: frozenset[str]) -> bool:
+    """Return True if the route names more than the Service: /orders/export or order-invoices, but not /orders/*."""
+    path = next((part for part in route_name.split() if part.startswith("/")), "")
+    # skip path parameters
+    parts = [words(part) for part in path.split("/") if not part.startswith(("{", ":", "("))]
+    last = max((n for n, part in enumerate(parts) if part & service_words), default=None)
     if last is not None:
         return any(parts[last + 1 :])
-    return bool(words(named.removesuffix(path)) - own - _PLAIN)
+    return bool(words(route_name.removesuffix(path)) - service_words - _PLAIN)

@@ -1,6 +1,6 @@
-"""A load balancer asks its own health check, and takes pods for dead that Kubernetes knows to be ready.
+"""A load balancer's health check fails for pods that Kubernetes reports as ready.
 
-Its path stands elsewhere than the probe's: in a BackendConfig (GKE), or in annotations of Ingress and Service.
+Its path is configured separately from the probes, in a BackendConfig (GKE) or in Ingress or Service annotations.
 https://cloud.google.com/kubernetes-engine/docs/how-to/ingress-configuration#direct_health
 https://kubernetes-sigs.github.io/aws-load-balancer-controller/latest/guide/ingress/annotations/#health-check
 """
@@ -31,13 +31,13 @@ _ANNOTATIONS = (
     "service.beta.kubernetes.io/azure-load-balancer-health-probe-request-path",
     "appgw.ingress.kubernetes.io/health-probe-path",
 )
-_CHECKERS = re.compile(r"GoogleHC|ELB-HealthChecker|Load Balancer Agent|HealthCheck", re.IGNORECASE)
-_REFUSED = re.compile(r"(?<![\w.:/-])4\d\d(?![\w.:/-])")
+_CHECKER_USER_AGENTS = re.compile(r"GoogleHC|ELB-HealthChecker|Load Balancer Agent|HealthCheck", re.IGNORECASE)
+_CLIENT_ERROR_STATUS = re.compile(r"(?<![\w.:/-])4\d\d(?![\w.:/-])")
 
 
 @dataclass(frozen=True, slots=True)
-class _Check:
-    """``where`` it is set, and in which words a person finds it there; ``field`` is empty where nobody set it."""
+class _HealthCheck:
+    """A health check path and the object and field that set it. ``field`` is empty for the default path."""
 
     path: str
     where: Object
@@ -46,115 +46,135 @@ class _Check:
 
 
 def unhealthy(case: Case) -> Iterator[Finding]:
-    """One finding for each Service whose pods are ready, and fail at what a load balancer asks them."""
+    """Yield a finding per Service whose ready pods fail the load balancer's health check."""
     for service in case.evidence.of(kinds.SERVICE):
-        behind = behind_service(case, service)
-        check = _check(case, service) or _unset(case, service) if behind is not None and behind.ready else None
-        if behind is None or check is None:
+        backend = behind_service(case, service)
+        check = (
+            _find_configured_check(case, service) or _find_default_check(case, service)
+            if backend is not None and backend.ready
+            else None
+        )
+        if backend is None or check is None:
             continue
-        said = [*_by_status(case, service), *_by_log(case, behind, check.path)]
-        own = _probed(behind)
-        if said and check.path not in own:
-            yield _finding(service, behind, check, own, said)
+        failures = [*_cite_unhealthy_backends(case, service), *_cite_failed_checks(case, backend, check.path)]
+        probe_paths = _list_probe_paths(backend)
+        if failures and check.path not in probe_paths:
+            yield _build_finding(service, backend, check, probe_paths, failures)
 
 
-def _finding(service: Object, behind: Workload, check: _Check, own: list[str], said: list[Citation]) -> Finding:
+def _build_finding(
+    service: Object, backend: Workload, check: _HealthCheck, probe_paths: list[str], failures: list[Citation]
+) -> Finding:
     kind, name = fields.text(check.where, "kind"), fields.name(check.where)
-    asks = f"; its own probe asks {own[0]}" if own else ""
-    right = own[0] if own else "a path that answers 200"
+    probe_note = f"; the pod's probe uses {probe_paths[0]}" if probe_paths else ""
+    expected = probe_paths[0] if probe_paths else "a path that returns 200"
     if check.field:
         remedy = Remedy(
-            f"Set the path of the health check to {right}: {check.field} in {kind} {name}.", target=f"{kind}/{name}"
+            f"Set the path of the health check to {expected}: {check.field} in {kind} {name}.", target=f"{kind}/{name}"
         )
     else:
         remedy = (
-            f"Give its pods an HTTP readinessProbe at {right}, or create a BackendConfig with healthCheck.requestPath "
-            f"and name it at Service {fields.name(service)} (cloud.google.com/backend-config)."
+            f"Give the pods an HTTP readinessProbe on {expected}, or create a BackendConfig with "
+            f"healthCheck.requestPath and reference it from Service {fields.name(service)} "
+            "(cloud.google.com/backend-config)."
         )
     return of_object(
         Cause.GATEWAY_MISROUTED,
         check.where,
         confidence=92,
-        summary=f"the load balancer takes {behind.ref} for unhealthy, though its pods are ready: its health check asks "
-        f"{check.path} ({kind} {name}){asks}{_answer(said)}",
-        evidence=(check.cited, *said[:3]),
+        summary=(
+            f"the load balancer marks {backend.ref} unhealthy although its pods are ready: its health check requests "
+            f"{check.path} ({kind} {name}){_describe_response(failures)}{probe_note}"
+        ),
+        evidence=(check.cited, *failures[:3]),
         facts={
             "route": fields.name(service),
             "backend": check.path,
-            "expected": right,
+            "expected": expected,
             "remedy": remedy,
-            "avoid": "a restart of the pods: they answer what they are asked for",
+            "avoid": "restarting the pods: the health check path is wrong",
         },
-        about=[service, behind],
+        about=[service, backend],
     )
 
 
-def _answer(said: list[Citation]) -> str:
-    """What the health check is told, where a log has it."""
-    found = next((m for one in said if one.kind is CitationKind.LOG and (m := _REFUSED.search(one.value))), None)
-    return f", and is answered with {found[0]}" if found is not None else ", and the answer is not 200"
+def _describe_response(failures: list[Citation]) -> str:
+    """Describe the health check's response, with the status code if a log shows it."""
+    status = next(
+        (
+            m
+            for citation in failures
+            if citation.kind is CitationKind.LOG and (m := _CLIENT_ERROR_STATUS.search(citation.value))
+        ),
+        None,
+    )
+    return f" and gets {status[0]}" if status is not None else " and does not get 200"
 
 
-def _check(case: Case, service: Object) -> _Check | None:
-    marks = fields.strings(service, "metadata", "annotations")
-    for config in _configs(case, service, marks):
+def _find_configured_check(case: Case, service: Object) -> _HealthCheck | None:
+    annotation_map = fields.strings(service, "metadata", "annotations")
+    for config in _list_backend_configs(case, service, annotation_map):
         if path := fields.text(config, "spec", "healthCheck", "requestPath"):
             field = "spec.healthCheck.requestPath"
-            return _Check(path, config, field, citing.of_object(config, field))
+            return _HealthCheck(path, config, field, citing.of_object(config, field))
     for obj in (service, *leading_to(case, service)):
         for key in _ANNOTATIONS:
             if path := fields.strings(obj, "metadata", "annotations").get(key, ""):
-                return _Check(path, obj, key, citing.of_object(obj, "metadata.annotations"))
+                return _HealthCheck(path, obj, key, citing.of_object(obj, "metadata.annotations"))
     return None
 
 
-def _unset(case: Case, service: Object) -> _Check | None:
-    """What GKE asks where nobody told it: the path of an HTTP readinessProbe, else the root."""
+def _find_default_check(case: Case, service: Object) -> _HealthCheck | None:
+    """Return GKE's default health check, which requests ``/`` if there is no HTTP readinessProbe."""
     for ingress in leading_to(case, service):
-        if _BACKENDS in fields.strings(ingress, "metadata", "annotations"):
-            return _Check("/", ingress, "", citing.of_object(ingress, "metadata.annotations"))
+        if _BACKENDS_ANNOTATION in fields.strings(ingress, "metadata", "annotations"):
+            return _HealthCheck("/", ingress, "", citing.of_object(ingress, "metadata.annotations"))
     return None
 
 
-_BACKENDS = "ingress.kubernetes.io/backends"
+_BACKENDS_ANNOTATION = "ingress.kubernetes.io/backends"
 
 
-def _configs(case: Case, service: Object, marks: dict[str, str]) -> Iterator[Object]:
-    written = marks.get("cloud.google.com/backend-config") or marks.get("beta.cloud.google.com/backend-config") or ""
+def _list_backend_configs(case: Case, service: Object, annotation_map: dict[str, str]) -> Iterator[Object]:
+    raw = (
+        annotation_map.get("cloud.google.com/backend-config")
+        or annotation_map.get("beta.cloud.google.com/backend-config")
+        or ""
+    )
     try:
-        told = json.loads(written) if written else {}
+        parsed = json.loads(raw) if raw else {}
     except ValueError:
         return
-    names = {told.get("default"), *fields.strings(told, "ports").values()}
+    names = {parsed.get("default"), *fields.strings(parsed, "ports").values()}
     for obj in resources(case).values():
-        same = fields.namespace(obj) == fields.namespace(service)
-        if fields.text(obj, "kind") == "BackendConfig" and same and fields.name(obj) in names:
+        same_namespace = fields.namespace(obj) == fields.namespace(service)
+        if fields.text(obj, "kind") == "BackendConfig" and same_namespace and fields.name(obj) in names:
             yield obj
 
 
-def _by_status(case: Case, service: Object) -> Iterator[Citation]:
-    """GKE notes at the Ingress how its backends are; their names hold the Service's NodePort, or its own name."""
+def _cite_unhealthy_backends(case: Case, service: Object) -> Iterator[Citation]:
+    """Cite GKE Ingress annotations that mark the Service unhealthy. Backend names contain its NodePort or name."""
     ports = {str(fields.integer(part, "nodePort")) for part in fields.items(service, "spec", "ports")}
     for ingress in leading_to(case, service):
         try:
-            told = json.loads(fields.strings(ingress, "metadata", "annotations").get(_BACKENDS, ""))
+            states = json.loads(fields.strings(ingress, "metadata", "annotations").get(_BACKENDS_ANNOTATION, ""))
         except ValueError:
             continue
-        for backend, state in told.items() if isinstance(told, dict) else ():
+        for backend, state in states.items() if isinstance(states, dict) else ():
             if state == "UNHEALTHY" and ({*backend.split("-")} & ports or f"-{fields.name(service)}-" in backend):
                 yield citing.of_object(ingress, "metadata.annotations")
 
 
-def _by_log(case: Case, behind: Workload, path: str) -> Iterator[Citation]:
-    asked = re.compile(rf"{re.escape(path)}(?![\w/])")
-    for listened in case.listen_to(behind):
-        for remark in listened.holding((path.lower(),)):
-            line = remark.line
-            if asked.search(line) and _REFUSED.search(line) and _CHECKERS.search(line):
-                yield citing.of_log(listened.log, line)
+def _cite_failed_checks(case: Case, backend: Workload, path: str) -> Iterator[Citation]:
+    path_pattern = re.compile(rf"{re.escape(path)}(?![\w/])")
+    for indexed_log in case.listen_to(backend):
+        for line_group in indexed_log.holding((path.lower(),)):
+            line = line_group.line
+            if path_pattern.search(line) and _CLIENT_ERROR_STATUS.search(line) and _CHECKER_USER_AGENTS.search(line):
+                yield citing.of_log(indexed_log.log, line)
 
 
-def _probed(workload: Workload) -> list[str]:
+def _list_probe_paths(workload: Workload) -> list[str]:
     spec = fields.mapping(workload.ready[0], "spec")
     paths = (
         fields.text(container, f"{probe}Probe", "httpGet", "path")

@@ -1,6 +1,6 @@
-"""A server closes idle connections before the load balancer in front does, and a request now and then meets its end.
+"""A server closes idle connections before the load balancer does, so some requests hit a closed connection.
 
-All is well but for a few 502 each minute. Who is in front must give up first:
+The only symptom is a few 502s per minute. The load balancer's idle timeout must be the shorter one:
 https://docs.aws.amazon.com/elasticloadbalancing/latest/application/load-balancer-troubleshooting.html#http-502-issues
 """
 
@@ -25,19 +25,17 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.logs.matcher import Phrases
 
 _OFTEN = 3
-_SURE, _LIKELY = 88, 72
-"""Its log says how long it waits; its kind is known to wait so long."""
+_CONFIDENCE, _ASSUMED_CONFIDENCE = 88, 72
+"""Confidence when the server logs its timeout, and when its default is assumed."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Server:
-    """``waits``: seconds that it keeps an idle connection, if nobody sets it. ``tells``: in image, command or names of
-    variables.
-    """
+    """A server type, its default keep-alive timeout and a pattern for its image, command or variable names."""
 
     name: str
-    waits: int
-    tells: re.Pattern[str]
+    keep_alive_seconds: int
+    pattern: re.Pattern[str]
     remedy: str
 
 
@@ -48,8 +46,8 @@ _SERVERS = (
         5,
         re.compile(r"(?:^|[/ ])node(?:js)?(?:[: ]|$)|NODE_(?:ENV|OPTIONS|VERSION)|\bnpm\b|\bnext start\b"),
         Remedy(
-            "Set server.keepAliveTimeout of {workload} to 65 s (65000), above the {front} s of the "
-            "{frontend}, and headersTimeout above that.",
+            "Set server.keepAliveTimeout of {workload} to 65 s (65000), above the {frontend}'s {front} s idle "
+            "timeout, and set headersTimeout higher still.",
             target="{workload}",
         ),
     ),
@@ -59,7 +57,7 @@ _SERVERS = (
         2,
         re.compile(r"gunicorn"),
         Remedy(
-            "Start Gunicorn in {workload} with --keep-alive 65, above the {front} s of the {frontend}.",
+            "Start Gunicorn in {workload} with --keep-alive 65, above the {frontend}'s {front} s idle timeout.",
             target="{workload}",
         ),
     ),
@@ -69,7 +67,7 @@ _SERVERS = (
         5,
         re.compile(r"uvicorn|fastapi"),
         Remedy(
-            "Start Uvicorn in {workload} with --timeout-keep-alive 65, above the {front} s of the {frontend}.",
+            "Start Uvicorn in {workload} with --timeout-keep-alive 65, above the {frontend}'s {front} s idle timeout.",
             target="{workload}",
         ),
     ),
@@ -79,102 +77,111 @@ _SERVERS = (
         20,
         re.compile(r"\bpuma\b|\brails\b|RAILS_ENV"),
         Remedy(
-            "Set persistent_timeout 65 in config/puma.rb of {workload}, above the {front} s of the {frontend}.",
+            "Set persistent_timeout 65 in config/puma.rb of {workload}, above the {frontend}'s {front} s idle timeout.",
             target="{workload}",
         ),
     ),
 )
-_TOLD = Phrases([r"(?:keep-?_?alive|headers)-?_?time-?_?out\W{1,4}(?P<told>\d{1,7})"])
-"""Node.js ends a connection by either: https://github.com/nodejs/node/issues/27363"""
-_EACH = re.compile(_TOLD.patterns[0], re.IGNORECASE)
-_FRONTS = {"alb": 60, "gce": 600, "gce-internal": 600, "nginx": 60, "azure-application-gateway": 20}
-"""Seconds for which entrances keep an idle connection to a pod, by the class of their Ingress."""
-_ENVOY = 3600
-"""Seconds: https://www.envoyproxy.io/docs/envoy/latest/faq/configuration/timeouts"""
-_ENDS = {"load balancer": 502, "proxy": 503}
-_CLOSED = re.compile(r" 503 UC .*(?:in|out)bound\|\d+\|[^|\s]*\|(?P<host>[\w.-]+)")
-_IDLE = re.compile(r"idle_?timeout\S*\s+(?P<told>\d{1,5})\b")
+_TIMEOUT_PHRASES = Phrases([r"(?:keep-?_?alive|headers)-?_?time-?_?out\W{1,4}(?P<timeout>\d{1,7})"])
+"""Node.js closes a connection on either timeout: https://github.com/nodejs/node/issues/27363"""
+_TIMEOUT_PATTERN = re.compile(_TIMEOUT_PHRASES.patterns[0], re.IGNORECASE)
+_INGRESS_IDLE_SECONDS = {"alb": 60, "gce": 600, "gce-internal": 600, "nginx": 60, "azure-application-gateway": 20}
+"""Default idle timeout for backend connections, by ingress class."""
+_ENVOY_IDLE_SECONDS = 3600
+"""Seehttps://www.envoyproxy.io/docs/envoy/latest/faq/configuration/timeouts"""
+_ERROR_STATUS = {"load balancer": 502, "proxy": 503}
+_UPSTREAM_CLOSED = re.compile(r" 503 UC .*(?:in|out)bound\|\d+\|[^|\s]*\|(?P<host>[\w.-]+)")
+_IDLE_TIMEOUT = re.compile(r"idle_?timeout\S*\s+(?P<timeout>\d{1,5})\b")
 
 
 def closed_early(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose ready pods some requests do not reach."""
+    """Yield a finding per workload that drops requests because its keep-alive timeout is too short."""
     for ingress in case.evidence.of(kinds.INGRESS):
-        marks = fields.strings(ingress, "metadata", "annotations")
-        front = _FRONTS.get(
-            fields.text(ingress, "spec", "ingressClassName") or marks.get("kubernetes.io/ingress.class", "")
+        annotation_map = fields.strings(ingress, "metadata", "annotations")
+        idle_timeout = _INGRESS_IDLE_SECONDS.get(
+            fields.text(ingress, "spec", "ingressClassName") or annotation_map.get("kubernetes.io/ingress.class", "")
         )
-        for _, named in backends(ingress) if front is not None else ():
-            service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(named, "name"))
-            behind = behind_service(case, service) if service is not None else None
-            if behind is not None and front is not None:
-                yield from _judge(case, behind, front, _undelivered(case, behind), "load balancer")
-    for ref, lost in _cut_off(case).items():
-        yield from _judge(case, case.by_ref[ref], _ENVOY, lost, "proxy")
+        for _, service_ref in backends(ingress) if idle_timeout is not None else ():
+            service = case.find(kinds.SERVICE, fields.namespace(ingress), fields.text(service_ref, "name"))
+            backend = behind_service(case, service) if service is not None else None
+            if backend is not None and idle_timeout is not None:
+                yield from _compare_timeouts(
+                    case, backend, idle_timeout, _cite_undelivered_requests(case, backend), "load balancer"
+                )
+    for ref, failures in _collect_upstream_resets(case).items():
+        yield from _compare_timeouts(case, case.by_ref[ref], _ENVOY_IDLE_SECONDS, failures, "proxy")
 
 
-def _cut_off(case: Case) -> dict[str, list[Citation]]:
-    """What sidecars say of connections that ended while they were used, by the workload that ended them."""
-    found: dict[str, list[Citation]] = {}
+def _collect_upstream_resets(case: Case) -> dict[str, list[Citation]]:
+    """Group sidecar log lines about terminated upstream connections by the workload that closed them."""
+    by_workload: dict[str, list[Citation]] = {}
     for workload in case.workloads:
-        for listened in case.listen_to(workload):
-            for remark in listened.holding((" uc ",)):
-                said = _CLOSED.search(remark.line)
-                host = said["host"].split(".") if said is not None else []
+        for indexed_log in case.listen_to(workload):
+            for line_group in indexed_log.holding((" uc ",)):
+                match = _UPSTREAM_CLOSED.search(line_group.line)
+                host = match["host"].split(".") if match is not None else []
                 service = case.find(kinds.SERVICE, host[1], host[0]) if len(host) > 1 else None
-                behind = behind_service(case, service) if service is not None else None
-                if behind is not None:
-                    lines = (listened.log.lines[place] for place in remark.places)
-                    found.setdefault(behind.ref, []).extend(citing.of_log(listened.log, line) for line in lines)
-    return found
+                backend = behind_service(case, service) if service is not None else None
+                if backend is not None:
+                    lines = (indexed_log.log.lines[index] for index in line_group.places)
+                    by_workload.setdefault(backend.ref, []).extend(
+                        citing.of_log(indexed_log.log, line) for line in lines
+                    )
+    return by_workload
 
 
-def _undelivered(case: Case, behind: Workload) -> list[Citation]:
-    """Requests that did not reach its pods, as the entrance says."""
+def _cite_undelivered_requests(case: Case, backend: Workload) -> list[Citation]:
+    """Cite ingress log lines for requests that did not reach the workload's pods."""
     ports = {
         number
-        for pod in behind.ready[:1]
+        for pod in backend.ready[:1]
         for container in fields.items(pod, "spec", "containers")
         for port in fields.items(container, "ports")
         if (number := fields.integer(port, "containerPort")) is not None
     }
-    return [cited for pod in behind.ready for port in ports for cited in undelivered(case, pod, port)]
+    return [citation for pod in backend.ready for port in ports for citation in undelivered(case, pod, port)]
 
 
-def _judge(case: Case, behind: Workload, front: int, lost: list[Citation], who: str) -> Iterator[Finding]:
-    if not behind.ready or case.sick_of(behind) or ends_late_workers(case, behind):
+def _compare_timeouts(
+    case: Case, backend: Workload, idle_timeout: int, failures: list[Citation], frontend: str
+) -> Iterator[Finding]:
+    if not backend.ready or case.sick_of(backend) or ends_late_workers(case, backend):
         return
-    if len(lost) < _OFTEN or any("refused" in cited.value for cited in lost):
+    if len(failures) < _OFTEN or any("refused" in citation.value for citation in failures):
         return
-    front = _noted(case) or front
-    told = _waits(case, behind)
-    server = _server(behind)
-    waits = told[0] if told is not None else server.waits if server is not None else front
-    if waits >= front:
+    idle_timeout = _read_pasted_idle_timeout(case) or idle_timeout
+    logged = _read_logged_timeout(case, backend)
+    server = _identify_server(backend)
+    keep_alive = logged[0] if logged is not None else server.keep_alive_seconds if server is not None else idle_timeout
+    if keep_alive >= idle_timeout:
         return
     name = server.name if server is not None else "its server"
     remedy = (
         server.remedy
         if server is not None
-        else "Let {workload} keep idle connections for 65 s, above the {front} s of the {frontend}."
+        else "Set the keep-alive timeout of {workload} to 65 s, above the {frontend}'s {front} s idle timeout."
     )
     yield of_workload(
         Cause.RESOURCE_LIMIT_REACHED,
-        behind,
-        confidence=_SURE if told is not None else _LIKELY,
-        summary=f"{behind.ref} closes idle connections after {waits:g} s ({name}), and the {who} in front keeps "
-        f"them for {front}: requests that it sends into a connection that is just closed end with {_ENDS[who]}",
-        evidence=(*([told[1]] if told is not None else []), *lost[-3:]),
+        backend,
+        confidence=_CONFIDENCE if logged is not None else _ASSUMED_CONFIDENCE,
+        summary=(
+            f"{backend.ref} closes idle connections after {keep_alive:g} s ({name}), but the {frontend} keeps them "
+            f"for {idle_timeout} s: requests sent on a connection that has just closed fail with "
+            f"{_ERROR_STATUS[frontend]}"
+        ),
+        evidence=(*([logged[1]] if logged is not None else []), *failures[-3:]),
         facts={
             "resource": "idleTime",
-            "remedy": remedy.format(workload=behind.short, front=front, frontend=who),
-            "avoid": "more replicas or a restart: their connections end as early",
+            "remedy": remedy.format(workload=backend.short, front=idle_timeout, frontend=frontend),
+            "avoid": "adding replicas or restarting: new pods have the same timeout",
         },
     )
 
 
-def _server(behind: Workload) -> _Server | None:
-    template = fields.mapping(behind.object, "spec", "template", "spec")
-    words = [
+def _identify_server(backend: Workload) -> _Server | None:
+    template = fields.mapping(backend.object, "spec", "template", "spec")
+    descriptions = [
         " ".join(
             (
                 fields.text(container, "image"),
@@ -185,22 +192,22 @@ def _server(behind: Workload) -> _Server | None:
         )
         for container in fields.items(template, "containers")
     ]
-    return next((server for server in _SERVERS if any(server.tells.search(text) for text in words)), None)
+    return next((server for server in _SERVERS if any(server.pattern.search(text) for text in descriptions)), None)
 
 
-def _waits(case: Case, behind: Workload) -> tuple[float, Citation] | None:
-    """By its own log; numbers of four digits and more are milliseconds."""
-    found = [
-        (number / 1000 if number >= 1000 else number, citing.of_log(listened.log, remark.line))
-        for listened in case.listen_to(behind)
-        for remark in listened.heard(_TOLD)
-        for match in _EACH.finditer(remark.line)
-        if (number := int(match["told"]))
+def _read_logged_timeout(case: Case, backend: Workload) -> tuple[float, Citation] | None:
+    """Return the shortest timeout that the server logs, in seconds. Values from 1000 are read as milliseconds."""
+    timeouts = [
+        (number / 1000 if number >= 1000 else number, citing.of_log(indexed_log.log, line_group.line))
+        for indexed_log in case.listen_to(backend)
+        for line_group in indexed_log.heard(_TIMEOUT_PHRASES)
+        for match in _TIMEOUT_PATTERN.finditer(line_group.line)
+        if (number := int(match["timeout"]))
     ]
-    return min(found, key=lambda one: one[0], default=None)
+    return min(timeouts, key=lambda pair: pair[0], default=None)
 
 
-def _noted(case: Case) -> int:
-    """What somebody saved of the load balancer's settings."""
-    found = (_IDLE.search(line) for note in case.evidence.notes for line in note.lines if "idle" in line)
-    return next((int(match["told"]) for match in found if match is not None), 0)
+def _read_pasted_idle_timeout(case: Case) -> int:
+    """Return the load balancer's idle timeout from pasted notes, or 0 if there is none."""
+    matches = (_IDLE_TIMEOUT.search(line) for note in case.evidence.notes for line in note.lines if "idle" in line)
+    return next((int(match["timeout"]) for match in matches if match is not None), 0)

@@ -1,4 +1,4 @@
-"""An Ingress or an HTTPRoute sends requests to a Service, or to a port of one, that does not exist."""
+"""An Ingress or HTTPRoute references a Service or Service port that does not exist."""
 
 from __future__ import annotations
 
@@ -36,13 +36,13 @@ QUESTION = Question(
 class _Backend:
     route: Object
     path: str
-    what: str
+    label: str
     service: str
     port: int | str | None
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each route and backend that cannot be reached by it."""
+    """Yield a finding per route and unreachable backend."""
     yield from refused_routes(case)
     yield from unserved(case)
     yield from unrouted(case)
@@ -57,29 +57,29 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from mismatched(case)
     if not case.evidence.asked(kinds.SERVICE):
         return
-    for kind, backends in ((kinds.INGRESS, _of_ingress), (kinds.HTTP_ROUTE, _of_route)):
+    for kind, backends in ((kinds.INGRESS, _list_ingress_backends), (kinds.HTTP_ROUTE, _list_route_backends)):
         for backend in (backend for route in case.evidence.of(kind) for backend in backends(route)):
-            yield from _judge(case, backend)
+            yield from _check_backend(case, backend)
 
 
-def _of_ingress(ingress: Object) -> Iterator[_Backend]:
+def _list_ingress_backends(ingress: Object) -> Iterator[_Backend]:
     default = fields.mapping(ingress, "spec", "defaultBackend", "service")
     if default:
-        yield _backend(ingress, "spec.defaultBackend", "the default", default)
+        yield _parse_backend(ingress, "spec.defaultBackend", "the default", default)
     for n, rule in enumerate(fields.items(ingress, "spec", "rules")):
         for m, path in enumerate(fields.items(rule, "http", "paths")):
             service = fields.mapping(path, "backend", "service")
             if service:
-                what = f"{fields.text(rule, 'host')}{fields.text(path, 'path')}" or "/"
-                yield _backend(ingress, f"spec.rules[{n}].http.paths[{m}].backend", what, service)
+                label = f"{fields.text(rule, 'host')}{fields.text(path, 'path')}" or "/"
+                yield _parse_backend(ingress, f"spec.rules[{n}].http.paths[{m}].backend", label, service)
 
 
-def _backend(route: Object, path: str, what: str, service: dict[str, object]) -> _Backend:
+def _parse_backend(route: Object, path: str, label: str, service: dict[str, object]) -> _Backend:
     number, name = fields.integer(service, "port", "number"), fields.text(service, "port", "name")
-    return _Backend(route, path, what, fields.text(service, "name"), number if number is not None else name or None)
+    return _Backend(route, path, label, fields.text(service, "name"), number if number is not None else name or None)
 
 
-def _of_route(route: Object) -> Iterator[_Backend]:
+def _list_route_backends(route: Object) -> Iterator[_Backend]:
     for n, rule in enumerate(fields.items(route, "spec", "rules")):
         for m, ref in enumerate(fields.items(rule, "backendRefs")):
             foreign = fields.text(ref, "namespace") not in ("", fields.namespace(route))
@@ -88,29 +88,31 @@ def _of_route(route: Object) -> Iterator[_Backend]:
                 yield _Backend(route, path, f"rule {n}", fields.text(ref, "name"), fields.integer(ref, "port"))
 
 
-def _judge(case: Case, backend: _Backend) -> Iterator[Finding]:
+def _check_backend(case: Case, backend: _Backend) -> Iterator[Finding]:
     service = case.find(kinds.SERVICE, fields.namespace(backend.route), backend.service)
     if service is None:
         if all_read(case.evidence, kinds.SERVICE, fields.namespace(backend.route)):
-            yield _finding(backend, f"Service {backend.service} does not exist", "", [], 90)
+            yield _build_finding(backend, f"Service {backend.service} does not exist", "", [], 90)
         return
-    parts = fields.items(service, "spec", "ports")
-    offered = {fields.integer(p, "port") for p in parts} | {fields.text(p, "name") for p in parts}
+    service_ports = fields.items(service, "spec", "ports")
+    exposed = {fields.integer(p, "port") for p in service_ports} | {fields.text(p, "name") for p in service_ports}
     external = fields.text(service, "spec", "type") == "ExternalName"
-    if backend.port is not None and parts and backend.port not in offered and not external:
-        ports = ", ".join(str(fields.integer(p, "port")) for p in parts[:4])
-        words = f"Service {backend.service} offers {ports} and not {backend.port}"
-        yield _finding(backend, words, ports, [citing.of_object(service, "spec.ports")], 88)
+    if backend.port is not None and service_ports and backend.port not in exposed and not external:
+        ports = ", ".join(str(fields.integer(p, "port")) for p in service_ports[:4])
+        problem = f"Service {backend.service} exposes {ports}, not {backend.port}"
+        yield _build_finding(backend, problem, ports, [citing.of_object(service, "spec.ports")], 88)
 
 
-def _finding(backend: _Backend, words: str, expected: str, more: list[Citation], confidence: int) -> Finding:
+def _build_finding(
+    backend: _Backend, problem: str, expected: str, citations: list[Citation], confidence: int
+) -> Finding:
     kind = fields.text(backend.route, "kind")
-    facts = {"route": backend.what, "backend": f"{backend.service}:{backend.port or ''}"}
+    facts = {"route": backend.label, "backend": f"{backend.service}:{backend.port or ''}"}
     return of_object(
         Cause.GATEWAY_MISROUTED,
         backend.route,
         confidence=confidence,
-        summary=f"{kind} {fields.name(backend.route)} sends {backend.what} astray: {words}",
-        evidence=(citing.of_object(backend.route, backend.path), *more),
+        summary=f"{kind} {fields.name(backend.route)} cannot route {backend.label}: {problem}",
+        evidence=(citing.of_object(backend.route, backend.path), *citations),
         facts=facts | ({"expected": expected} if expected else {}),
     )

@@ -1,4 +1,4 @@
-"""A caller looked a Service up once, and still calls what the name led to then: nginx, a JVM, a pool of connections."""
+"""A client such as nginx, a JVM or a connection pool resolved a Service once and still uses the stale address."""
 
 from __future__ import annotations
 
@@ -21,101 +21,115 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.transcript import NOW
 from incident_commander.ports import Object
 
-_OFTEN = 3
-_LEARNT = timedelta(minutes=2)
-"""Who asks again knows the new addresses of pods by then, which have to get ready first."""
-_CACHED = timedelta(seconds=30)
-"""The same of a Service's own: the ttl in the Corefile that kubeadm writes."""
-_NAMED, _GUESSED = 82, 68
-"""Its configuration names the Service; or no other one fits."""
+_MIN_ERRORS = 3
+_POD_ADDRESS_DELAY = timedelta(minutes=2)
+"""Time for new pods to become ready and for clients that re-resolve names to pick up their addresses."""
+_DNS_TTL = timedelta(seconds=30)
+"""How long a cluster IP stays cached: the ttl in kubeadm's Corefile."""
+_CONFIGURED_CONFIDENCE, _INFERRED_CONFIDENCE = 82, 68
+"""Confidence when the client's configuration names the Service, and when it is the only matching Service."""
 
 
 def kept_addresses(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that fails until now at addresses which nobody has, and nobody gave it."""
-    held = {fields.text(pod, "status", "podIP") for workload in case.workloads for pod in workload.living}
-    held |= {fields.text(service, "spec", "clusterIP") for service in case.evidence.of(kinds.SERVICE)}
-    held |= {
+    """Yield a finding per workload that keeps calling IP addresses that are neither in use nor configured."""
+    in_use = {fields.text(pod, "status", "podIP") for workload in case.workloads for pod in workload.living}
+    in_use |= {fields.text(service, "spec", "clusterIP") for service in case.evidence.of(kinds.SERVICE)}
+    in_use |= {
         fields.text(address, "address")
         for node in case.evidence.of(kinds.NODE)
         for address in fields.items(node, "status", "addresses")
     }
     for workload in case.workloads:
-        lost = [one for one in case.complaints[workload.ref] if one.address.port and is_ip(one.address.host)]
-        known = held | {setting.address.host for setting in settings(case, workload)} if lost else held
-        lost = [one for one in lost if one.address.host not in known and not one.log.previous]
-        for said in grouped(lost, lambda one: one.address.port).values():
-            goes_on = len(said) >= _OFTEN and max(one.at for one in said) >= NOW
-            if goes_on and felt(case, workload) and (found := _finding(case, workload, said)) is not None:
-                yield found
+        errors = [error for error in case.complaints[workload.ref] if error.address.port and is_ip(error.address.host)]
+        known = in_use | {setting.address.host for setting in settings(case, workload)} if errors else in_use
+        errors = [error for error in errors if error.address.host not in known and not error.log.previous]
+        for port_errors in grouped(errors, lambda error: error.address.port).values():
+            is_ongoing = len(port_errors) >= _MIN_ERRORS and max(error.at for error in port_errors) >= NOW
+            if (
+                is_ongoing
+                and felt(case, workload)
+                and (finding := _build_finding(case, workload, port_errors)) is not None
+            ):
+                yield finding
                 break
 
 
-def _finding(case: Case, workload: Workload, said: Sequence[Complaint]) -> Finding | None:
-    last = max(said, key=lambda one: one.at)
-    called = {pod for ref in calls(case)[workload.ref] for pod in map(reference, case.by_ref[ref].living)}
-    routed = (s for s in case.services(workload.namespace) if called & {*map(reference, case.topology.pods_of(s))})
-    known = configured(case, workload) | {reference(service): service for service in routed}
-    named = [service for service in known.values() if _moved(case, service, last)]
-    fitting = named or [s for s in case.services(workload.namespace) if _headless(s) and _moved(case, s, last)]
-    if len(fitting) != 1 or not all_read(case.evidence, kinds.POD, fields.namespace(fitting[0])):
+def _build_finding(case: Case, workload: Workload, errors: Sequence[Complaint]) -> Finding | None:
+    last = max(errors, key=lambda error: error.at)
+    callee_pods = {pod for ref in calls(case)[workload.ref] for pod in map(reference, case.by_ref[ref].living)}
+    routed = (s for s in case.services(workload.namespace) if callee_pods & {*map(reference, case.topology.pods_of(s))})
+    dependencies = configured(case, workload) | {reference(service): service for service in routed}
+    moved = [service for service in dependencies.values() if _has_changed_address(case, service, last)]
+    candidates = moved or [
+        s for s in case.services(workload.namespace) if _is_headless(s) and _has_changed_address(case, s, last)
+    ]
+    if len(candidates) != 1 or not all_read(case.evidence, kinds.POD, fields.namespace(candidates[0])):
         return None
-    service, name = fitting[0], fields.name(fitting[0])
-    former = ", ".join(sorted({one.address.host for one in said})[:3])
-    why = (
-        f"which no pod of the headless Service {name} has: they were replaced"
-        if _headless(service)
-        else f"which is not the address of Service {name}: that was deleted and created again"
+    service, name = candidates[0], fields.name(candidates[0])
+    stale_ips = ", ".join(sorted({error.address.host for error in errors})[:3])
+    reason = (
+        f"which no pod of the headless Service {name} has: the pods were replaced"
+        if _is_headless(service)
+        else f"which is not the address of Service {name}: the Service was recreated"
     )
-    again = f"kubectl rollout restart {workload.kind.lower()}/{workload.name} -n {workload.namespace}"
-    lasting = " For good: let it resolve names as it runs (nginx: resolver), or call a Service with a cluster IP."
-    # Not ``of_workload``: neither its release nor its configuration is to be taken back.
+    command = f"kubectl rollout restart {workload.kind.lower()}/{workload.name} -n {workload.namespace}"
+    permanent_fix = " Permanent fix: resolve names at runtime (nginx: resolver), or use a Service with a cluster IP."
+    # Avoid ``of_workload``: neither the rollout nor the configuration should be reverted.
     return of_object(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload.object,
-        confidence=_NAMED if named else _GUESSED,
-        summary=f"{workload.ref} still calls {former}, {why} after it had started, and it keeps what it resolved then",
+        confidence=_CONFIGURED_CONFIDENCE if moved else _INFERRED_CONFIDENCE,
+        summary=f"{workload.ref} still calls {stale_ips}, {reason} after the client started and cached the address",
         evidence=[
             citing.of_log(last.log, last.line),
-            *(citing.of_object(new, "metadata.creationTimestamp") for new in _made(case, service, last)[:2]),
+            *(
+                citing.of_object(owner, "metadata.creationTimestamp")
+                for owner in _list_address_owners(case, service, last)[:2]
+            ),
             citing.of_object(service, "spec.clusterIP"),
         ],
         facts={
             "address": last.address.host,
             "expected": name,
             "problem": "Host",
-            "remedy": f"Restart it, so that it asks again{f'.{lasting} Now' if _headless(service) else ''}: {again}",
+            "remedy": (
+                f"Restart the client to refresh DNS{f'.{permanent_fix} Now' if _is_headless(service) else ''}: "
+                f"{command}"
+            ),
         }
-        | ({"changedSinceStart": f"Service/{name}"} if named and not _headless(service) else {}),
+        | ({"changedSinceStart": f"Service/{name}"} if moved and not _is_headless(service) else {}),
         about=(*felt(case, workload), *workload.living),
     )
 
 
-def _moved(case: Case, service: Object, said: Complaint) -> bool:
-    """Whether a Service that works may have had the address, and got another one while the caller ran."""
-    caller = case.find(kinds.POD, said.log.namespace, said.log.pod)
-    container = pods.container(caller, said.log.container) if caller is not None else None
-    began = fields.moment(container.status, "state", "running", "startedAt") if container is not None else None
-    made = [at for new in _made(case, service, said) if (at := fields.created(new)) is not None]
+def _has_changed_address(case: Case, service: Object, error: Complaint) -> bool:
+    """Return True if a healthy Service may have had the failing address and changed it after the client started."""
+    caller = case.find(kinds.POD, error.log.namespace, error.log.pod)
+    container = pods.container(caller, error.log.container) if caller is not None else None
+    started_at = fields.moment(container.status, "state", "running", "startedAt") if container is not None else None
+    creation_times = [
+        at for owner in _list_address_owners(case, service, error) if (at := fields.created(owner)) is not None
+    ]
     ports = {port.get(key) for port in fields.items(service, "spec", "ports") for key in ("port", "targetPort")}
-    works = any(pods.ready(pod) for pod in case.topology.pods_of(service))
+    is_healthy = any(pods.ready(pod) for pod in case.topology.pods_of(service))
     return (
-        works
-        and said.address.port in ports
-        and began is not None
-        and any(began < at for at in made)
-        and (case.now - max(made) >= (_LEARNT if _headless(service) else _CACHED))
+        is_healthy
+        and error.address.port in ports
+        and started_at is not None
+        and any(started_at < at for at in creation_times)
+        and (case.now - max(creation_times) >= (_POD_ADDRESS_DELAY if _is_headless(service) else _DNS_TTL))
     )
 
 
-def _made(case: Case, service: Object, said: Complaint) -> list[Object]:
-    """Whose addresses the name leads to, if they are of one network with that which fails; the newest first."""
-    if _headless(service):
-        having = [(pod, fields.text(pod, "status", "podIP")) for pod in case.topology.pods_of(service)]
+def _list_address_owners(case: Case, service: Object, error: Complaint) -> list[Object]:
+    """Return the Service, or its pods if it is headless, in the same /16 as the failing address, newest first."""
+    if _is_headless(service):
+        owners = [(pod, fields.text(pod, "status", "podIP")) for pod in case.topology.pods_of(service)]
     else:
-        having = [(service, fields.text(service, "spec", "clusterIP"))]
-    near = (obj for obj, address in having if address.split(".")[:2] == said.address.host.split(".")[:2])
-    return sorted(near, key=lambda obj: fields.text(obj, "metadata", "creationTimestamp"), reverse=True)
+        owners = [(service, fields.text(service, "spec", "clusterIP"))]
+    same_network = (obj for obj, address in owners if address.split(".")[:2] == error.address.host.split(".")[:2])
+    return sorted(same_network, key=lambda obj: fields.text(obj, "metadata", "creationTimestamp"), reverse=True)
 
 
-def _headless(service: Object) -> bool:
+def _is_headless(service: Object) -> bool:
     return fields.text(service, "spec", "clusterIP") == "None"

@@ -1,6 +1,6 @@
-"""Pods of a Service are ready, and nobody listens at the port that it leads to.
+"""A Service's pods are ready, but no process listens on its target port.
 
-The kernel refuses what arrives there. Kubernetes does not know: no probe asks that port.
+The kernel refuses the connections. Kubernetes does not notice because no probe checks that port.
 """
 
 from __future__ import annotations
@@ -31,35 +31,37 @@ QUESTION = Question(
 )
 
 _REFUSED = phrases("ConnectionRefused")
-_OFTEN = 3
+_MIN_ERRORS = 3
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each port of a Service that refuses whoever asks, again and again, until now."""
+    """Yield a finding for a Service port that persistently refuses connections."""
     yield from refused_within(case)
     yield from shown_services(case)
-    lasting = []
+    refusing = []
     for service, callers in complaining(case, _REFUSED).values():
-        said = [complaint for _, own in callers.values() for complaint in own]
-        if len(said) >= _OFTEN and max(c.at for c in said) >= NOW and endpoints.ready(case, service):
-            lasting.append((service, next(iter(callers.values()))[0], said))
-    # Whom many Services refuse has no way to any of them.
-    if len(lasting) == 1 and (found := _judge(case, *lasting[0])) is not None:
-        yield found
+        errors = [error for _, caller_errors in callers.values() for error in caller_errors]
+        if len(errors) >= _MIN_ERRORS and max(c.at for c in errors) >= NOW and endpoints.ready(case, service):
+            refusing.append((service, next(iter(callers.values()))[0], errors))
+    # Refusals from several Services suggest a network fault instead.
+    if len(refusing) == 1 and (finding := _check_service(case, *refusing[0])) is not None:
+        yield finding
 
 
-def _judge(case: Case, service: Object, caller: Workload, said: list[Complaint]) -> Finding | None:
-    behind = {w.ref: w for p in case.topology.pods_of(service) if (w := case.workload_of(p)) is not None}
-    if any(case.unwell(p) for w in behind.values() for p in w.living):
+def _check_service(case: Case, service: Object, caller: Workload, errors: list[Complaint]) -> Finding | None:
+    backends = {w.ref: w for p in case.topology.pods_of(service) if (w := case.workload_of(p)) is not None}
+    if any(case.unwell(p) for w in backends.values() for p in w.living):
         return None
-    asked = next((c.address.port for c in reversed(said) if not is_ip(c.address.host)), None)
-    silent = (one for w in behind.values() if w.ready for one in _silent(service, w.ready[0], asked))
-    return next((_finding(case, service, caller, said, one, sorted(behind)) for one in silent), None)
+    requested_port = next((c.address.port for c in reversed(errors) if not is_ip(c.address.host)), None)
+    unprobed = (
+        port for w in backends.values() if w.ready for port in _list_unprobed_ports(service, w.ready[0], requested_port)
+    )
+    return next((_build_finding(case, service, caller, errors, port, sorted(backends)) for port in unprobed), None)
 
 
 @dataclass(frozen=True, slots=True)
-class _Silent:
-    """A container that may not listen at ``target``, where the Service's port ``n`` leads."""
+class _UnprobedPort:
+    """A container that may not listen on ``target``, the target of the Service port at index ``n``."""
 
     pod: Object
     container: str
@@ -67,70 +69,74 @@ class _Silent:
     target: int
 
 
-def _silent(service: Object, pod: Object, asked: int | None) -> Iterator[_Silent]:
-    """``asked``: the port of the Service that callers complain about, where they say it."""
+def _list_unprobed_ports(service: Object, pod: Object, requested_port: int | None) -> Iterator[_UnprobedPort]:
+    """Yield the target ports that no probe checks, limited to the requested Service port if it is known."""
     containers = list(pods.containers(pod))
     for n, port in enumerate(fields.items(service, "spec", "ports")):
-        if asked not in (None, fields.integer(port, "port")):
+        if requested_port not in (None, fields.integer(port, "port")):
             continue
         for container in containers:
             target = number_of(container.spec, port.get("targetPort") or port.get("port"))
-            if target is not None and not container.init and not any(_is_asked(one, target) for one in containers):
-                yield _Silent(pod, container.name, n, target)
+            if target is not None and not container.init and not any(_is_probed(other, target) for other in containers):
+                yield _UnprobedPort(pod, container.name, n, target)
 
 
-def _finding(
-    case: Case, service: Object, caller: Workload, said: list[Complaint], silent: _Silent, selected: list[str]
+def _build_finding(
+    case: Case, service: Object, caller: Workload, errors: list[Complaint], unprobed: _UnprobedPort, selected: list[str]
 ) -> Finding:
-    """``selected``: all workloads behind the Service; of several any may be the one that does not listen."""
-    name, target = fields.name(service), silent.target
-    port = fields.items(service, "spec", "ports")[silent.n]
-    told = list(listening(case, silent.pod, silent.container))
-    alone = [citing.of_log(log, line) for at, log, line in told if at == target and LOOPBACK.search(line)][:1]
-    others = sorted({at for at, _, _ in told} - {target}) if len(selected) < 2 else []
+    """Report a refusing port. Any of the ``selected`` workloads behind the Service may be the one not listening."""
+    name, target = fields.name(service), unprobed.target
+    port = fields.items(service, "spec", "ports")[unprobed.n]
+    listeners = list(listening(case, unprobed.pod, unprobed.container))
+    loopback = [
+        citing.of_log(log, line) for number, log, line in listeners if number == target and LOOPBACK.search(line)
+    ][:1]
+    other_ports = sorted({number for number, _, _ in listeners} - {target}) if len(selected) < 2 else []
     if len(selected) > 1:
-        which = " and ".join(selected[:3])
-        words = f"Service {name} selects pods of {which}, and not all of them listen at port {target}"
-    elif alone:
-        words = f"{silent.container} listens at port {target} of its own pod alone (127.0.0.1), and Service {name} "
-        words += "leads there from outside"
+        names = " and ".join(selected[:3])
+        problem = f"Service {name} selects pods of {names}, and not all of them listen on port {target}"
+    elif loopback:
+        problem = f"{unprobed.container} listens on port {target} only on loopback (127.0.0.1), so Service {name} "
+        problem += "cannot reach it"
     else:
-        words = f"nobody listens at port {target}, where Service {name} leads"
-    there = f"; {silent.container} says that it listens on {others[0]}" if others else ""
-    if alone and (of_pod := case.workload_of(silent.pod)) is not None:
+        problem = f"no process listens on port {target}, the target port of Service {name}"
+    hint = f"; {unprobed.container} logs that it listens on {other_ports[0]}" if other_ports else ""
+    if loopback and (owner := case.workload_of(unprobed.pod)) is not None:
         return of_workload(
             Cause.APPLICATION_ERROR,
-            of_pod,
-            [silent.pod],
-            silent.container,
+            owner,
+            [unprobed.pod],
+            unprobed.container,
             confidence=88,
-            summary=f"{words}: its pods are ready, and refuse {caller.ref}",
-            evidence=[*alone, *(citing.of_log(c.log, c.line) for c in said[-2:])],
-            facts={"remedy": f"Let {silent.container} listen on every address: 0.0.0.0, not 127.0.0.1 (--host, HOST)."},
+            summary=f"{problem}: its pods are ready but refuse connections from {caller.ref}",
+            evidence=[*loopback, *(citing.of_log(c.log, c.line) for c in errors[-2:])],
+            facts={
+                "remedy": f"Make {unprobed.container} listen on all interfaces: 0.0.0.0, not 127.0.0.1 (--host, HOST)."
+            },
             about=[caller, service],
         )
     return of_object(
         Cause.SERVICE_WRONG_PORT,
         service,
-        confidence=72 + (12 if others or alone else 0),
-        summary=f"{words}: its pods are ready, and refuse {caller.ref}{there}",
+        confidence=72 + (12 if other_ports or loopback else 0),
+        summary=f"{problem}: its pods are ready but refuse connections from {caller.ref}{hint}",
         evidence=(
-            *alone,
-            *(citing.of_log(c.log, c.line) for c in said[-2:]),
-            citing.of_object(service, f"spec.ports[{silent.n}]"),
+            *loopback,
+            *(citing.of_log(c.log, c.line) for c in errors[-2:]),
+            citing.of_object(service, f"spec.ports[{unprobed.n}]"),
             *endpoints.cited(case, service),
         ),
         facts={
             "service": name,
             "port": str(port.get("port", "")),
             "targetPort": str(target),
-            **({"containerPorts": ",".join(map(str, others[:4]))} if others else {}),
+            **({"containerPorts": ",".join(map(str, other_ports[:4]))} if other_ports else {}),
         },
         about=[caller, *selected],
     )
 
 
-def _is_asked(container: pods.Container, port: int) -> bool:
-    """Whether a probe that succeeds asks the port: then somebody listens there."""
+def _is_probed(container: pods.Container, port: int) -> bool:
+    """Return True if a probe checks the port. On a ready pod, that shows that a process listens on it."""
     probes = (fields.mapping(container.spec, f"{probe}Probe") for probe in ("readiness", "startup", "liveness"))
     return any(number_of(container.spec, handler(probe).get("port")) == port for probe in probes if probe)

@@ -1,6 +1,6 @@
-"""The mesh keeps a caller out that has no part in it: pods behind a sidecar take mutual TLS only.
+"""Strict mutual TLS rejects a client that is outside the mesh.
 
-The narrowest PeerAuthentication counts, of the pods, of their namespace, or of the mesh:
+The most specific PeerAuthentication applies (workload, then namespace, then mesh):
 https://istio.io/latest/docs/reference/config/security/peer_authentication/
 """
 
@@ -26,81 +26,88 @@ from incident_commander.evidence.logs.transcript import LATELY
 from incident_commander.evidence.owners import selects
 from incident_commander.ports import Object
 
-_ROOT = "istio-system"
+_ROOT_NAMESPACE = "istio-system"
 _CLOSED = phrases("ConnectionReset", "ConnectionLost", "HandshakeFailed")
-_REFUSED = "filter_chain_not_found"
-"""What a sidecar notes of a connection that speaks plainly where only mutual TLS is taken:
+_PLAINTEXT_REJECTED = "filter_chain_not_found"
+"""The sidecar's log entry for a plaintext connection to a port that requires mutual TLS:
 https://istio.io/latest/docs/ops/common-problems/network-issues/"""
 _PEER = re.compile(r"(?P<ip>(?:\d{1,3}\.){3}\d{1,3}):\d{1,5}")
-_SURE, _UNFELT = 92, 44
+_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 44
 
 
 def kept_out(case: Case) -> Iterator[Finding]:
-    """One finding for each caller without a sidecar and each workload that refuses it.
+    """Yield a finding per client without a sidecar and workload that rejects it.
 
-    Who only scrapes metrics may be refused for years, and nobody misses them.
+    Confidence is low without visible impact, because a metrics scraper may be rejected for years unnoticed.
     """
     for workload in (w for w in case.workloads if meshed(w)):
-        complaining = _by_callers(case, workload)
-        for caller, said in {**_by_sidecar(case, workload), **complaining}.values():
-            policy = _strict(case, workload)
+        failing_clients = _find_clients_logging_resets(case, workload)
+        for caller, citation in {**_find_clients_rejected_by_sidecar(case, workload), **failing_clients}.values():
+            policy = _find_strict_policy(case, workload)
             if policy is not None:
-                missed = caller.ref in complaining or bool(unexplained(case)) or suffers(case, caller)
-                yield _finding(policy, caller, workload, said, _SURE if missed else _UNFELT)
+                has_impact = caller.ref in failing_clients or bool(unexplained(case)) or suffers(case, caller)
+                yield _build_finding(
+                    policy, caller, workload, citation, _CONFIDENCE if has_impact else _NO_IMPACT_CONFIDENCE
+                )
 
 
-def _by_callers(case: Case, workload: Workload) -> dict[str, tuple[Workload, Citation]]:
-    """Who says that its connections to the workload are closed."""
+def _find_clients_logging_resets(case: Case, workload: Workload) -> dict[str, tuple[Workload, Citation]]:
+    """Return the clients outside the mesh that log closed connections to the workload."""
     return {
-        caller.ref: (caller, citing.of_log(complaint.log, complaint.line))
+        caller.ref: (caller, citing.of_log(error.log, error.line))
         for service in case.services(workload.namespace)
         if case.is_behind(workload, service)
-        for caller, complaint in case.complaints_about.get(reference(service), ())
-        if not meshed(caller) and _CLOSED.search(complaint.line)
+        for caller, error in case.complaints_about.get(reference(service), ())
+        if not meshed(caller) and _CLOSED.search(error.line)
     }
 
 
-def _by_sidecar(case: Case, workload: Workload) -> dict[str, tuple[Workload, Citation]]:
-    """Whom its own sidecar has turned away."""
-    found = {}
-    for listened in case.listen_to(workload):
-        for remark in listened.holding((_REFUSED,)):
-            peers = (_by_address(case).get(m["ip"]) for m in _PEER.finditer(remark.line))
+def _find_clients_rejected_by_sidecar(case: Case, workload: Workload) -> dict[str, tuple[Workload, Citation]]:
+    """Return the clients outside the mesh that the workload's sidecar recently rejected."""
+    clients = {}
+    for indexed_log in case.listen_to(workload):
+        for line_group in indexed_log.holding((_PLAINTEXT_REJECTED,)):
+            peers = (_index_by_pod_ip(case).get(m["ip"]) for m in _PEER.finditer(line_group.line))
             caller = next((w for w in peers if w is not None and w is not workload), None)
-            if caller is not None and not meshed(caller) and listened.recency(remark.last) >= LATELY:
-                found[caller.ref] = (caller, citing.of_log(listened.log, remark.line))
-    return found
+            if caller is not None and not meshed(caller) and indexed_log.recency(line_group.last) >= LATELY:
+                clients[caller.ref] = (caller, citing.of_log(indexed_log.log, line_group.line))
+    return clients
 
 
 @once
-def _by_address(case: Case) -> dict[str, Workload]:
+def _index_by_pod_ip(case: Case) -> dict[str, Workload]:
     return {ip: w for w in case.workloads for pod in w.living if (ip := fields.text(pod, "status", "podIP"))}
 
 
-def _strict(case: Case, workload: Workload) -> Object | None:
-    """The rule that has its pods take mutual TLS only."""
+def _find_strict_policy(case: Case, workload: Workload) -> Object | None:
+    """Return the workload's effective PeerAuthentication if its mode is STRICT."""
     rules = [o for o in resources(case).values() if fields.text(o, "kind") == "PeerAuthentication"]
     ranked: list[tuple[int, Object]] = []
     for rule in rules:
-        wanted, place = fields.strings(rule, "spec", "selector", "matchLabels"), fields.namespace(rule)
-        if wanted and place == workload.namespace and selects(wanted, workload.labels):
+        selector, namespace = fields.strings(rule, "spec", "selector", "matchLabels"), fields.namespace(rule)
+        if selector and namespace == workload.namespace and selects(selector, workload.labels):
             ranked.append((0, rule))
-        elif not wanted and place in (workload.namespace, _ROOT):
-            ranked.append((1 if place == workload.namespace else 2, rule))
+        elif not selector and namespace in (workload.namespace, _ROOT_NAMESPACE):
+            ranked.append((1 if namespace == workload.namespace else 2, rule))
     modes = ((fields.text(rule, "spec", "mtls", "mode"), rule) for _, rule in sorted(ranked, key=lambda pair: pair[0]))
-    found = next((pair for pair in modes if pair[0] not in ("", "UNSET")), None)
-    return found[1] if found is not None and found[0] == "STRICT" else None
+    effective = next((pair for pair in modes if pair[0] not in ("", "UNSET")), None)
+    return effective[1] if effective is not None and effective[0] == "STRICT" else None
 
 
-def _finding(policy: Object, caller: Workload, workload: Workload, said: Citation, confidence: int) -> Finding:
-    name, place = fields.name(policy), fields.namespace(policy)
+def _build_finding(
+    policy: Object, caller: Workload, workload: Workload, citation: Citation, confidence: int
+) -> Finding:
+    name, namespace = fields.name(policy), fields.namespace(policy)
     return of_object(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=confidence,
-        summary=f"{workload.ref} takes mutual TLS only (PeerAuthentication {place}/{name} is STRICT), and {caller.ref} "
-        "has no sidecar that speaks it",
-        evidence=(citing.of_object(policy, "spec.mtls.mode"), said),
+        summary=(
+            f"{workload.ref} requires mutual TLS (PeerAuthentication {namespace}/{name} is STRICT), but {caller.ref} "
+            "has "
+            "no sidecar"
+        ),
+        evidence=(citing.of_object(policy, "spec.mtls.mode"), citation),
         facts={
             "networkPolicy": name,
             "direction": "Ingress",
@@ -112,7 +119,7 @@ def _finding(policy: Object, caller: Workload, workload: Workload, said: Citatio
                 f"{name} until it has one.",
                 target=caller.short,
             ),
-            "avoid": "longer time-outs, or a restart of either",
+            "avoid": "raising timeouts, or restarting the client or the server",
         },
         about=[caller, workload],
     )

@@ -1,4 +1,4 @@
-"""A workload is asked for paths that it does not know and another one serves: a gateway sends them to the wrong one."""
+"""A gateway sends requests to a workload that does not serve their path, while another workload does."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.SERVICE,), logs=True),
 )
 
-_NOBODYS = frozenset(
+_GENERIC_SEGMENTS = frozenset(
     {
         "health",
         "healthz",
@@ -43,12 +43,12 @@ _NOBODYS = frozenset(
     | {"favicon", "robot", "sitemap", "static", "asset", "swagger", "doc", "error", "status", "ping", "info", "index"}
     | {"admin", "login", "config", "env", "php", "wp"}
 )
-"""Asked of everybody: by probes, scrapers, browsers and scanners."""
+"""Path segments that probes, scrapers, browsers and scanners request from every server."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Strange:
-    """What a workload was asked for and does not know: the telling part of the path, and a line that says so."""
+class _UnknownPath:
+    """The significant segment of a path that a workload does not serve, and a log line that shows it."""
 
     part: str
     log: Log
@@ -56,137 +56,160 @@ class _Strange:
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each gateway and workload that it sends strange requests to."""
+    """Yield a finding per gateway and workload that receives requests for unknown paths from it."""
     for gateway in (w for w in case.workloads if passes_on(case, w)):
-        yield from _unserved(case, gateway)
-    asked = {w.ref: paths for w in case.workloads if not passes_on(case, w) and (paths := list(_strange(case, w)))}
-    for gateway in case.workloads if asked else ():
+        yield from _find_paths_served_elsewhere(case, gateway)
+    unknown_paths = {
+        w.ref: paths for w in case.workloads if not passes_on(case, w) and (paths := list(_list_unknown_paths(case, w)))
+    }
+    for gateway in case.workloads if unknown_paths else ():
         routes = [route for route in routed(case, gateway) if route.service is not None]
         if len({id(route.service) for route in routes}) < 2:
-            continue  # who calls one Service only does not route
+            continue  # a client of a single Service is not a router
         for workload in case.workloads:
-            for strange in asked.get(workload.ref, ()) if workload is not gateway else ():
-                if (found := _judge(case, gateway, routes, workload, strange)) is not None:
-                    yield found
+            for unknown in unknown_paths.get(workload.ref, ()) if workload is not gateway else ():
+                if (finding := _check_unknown_path(case, gateway, routes, workload, unknown)) is not None:
+                    yield finding
                     break
 
 
-def _unserved(case: Case, gateway: Workload) -> Iterator[Finding]:
-    """Routes of paths that whom they lead to never serves, as its log tells, and just one other workload does."""
+def _find_paths_served_elsewhere(case: Case, gateway: Workload) -> Iterator[Finding]:
+    """Yield findings for routes whose path appears in the logs of exactly one workload, which is not their backend."""
     routes = [route for route in routed(case, gateway) if route.service is not None and "/" in route.said]
     for route in routes:
-        there = stores.behind_service(case, route.service)
-        part = next(iter(_telling(next(word for word in route.said.split()[::-1] if "/" in word))), "")
-        if there is None or there is gateway or not part or words(part) & _own_words(case, there):
+        backend = stores.behind_service(case, route.service)
+        segment = next(
+            iter(_list_significant_segments(next(word for word in route.said.split()[::-1] if "/" in word))), ""
+        )
+        if backend is None or backend is gateway or not segment or words(segment) & _collect_name_words(case, backend):
             continue
-        serving = [w for w in case.workloads if w is not gateway and not passes_on(case, w) and _serves(case, w, part)]
-        if len(serving) == 1 and serving[0] is not there and _PATH.search(_without_refusals(case, there)):
+        serving = [
+            w for w in case.workloads if w is not gateway and not passes_on(case, w) and _serves_path(case, w, segment)
+        ]
+        if len(serving) == 1 and serving[0] is not backend and _PATH.search(_join_served_lines(case, backend)):
             owner = next((r.said for r in routes if stores.behind_service(case, r.service) is serving[0]), "")
             yield of_workload(
                 Cause.GATEWAY_MISROUTED,
                 gateway,
-                confidence=_SERVED_ELSEWHERE if not owner else _SERVED_ELSEWHERE - 8,
-                summary=f"{gateway.ref} sends requests of /{part} to {there.ref}, which never serves them; "
+                confidence=_SERVED_ELSEWHERE_CONFIDENCE if not owner else _SERVED_ELSEWHERE_CONFIDENCE - 8,
+                summary=f"{gateway.ref} sends requests for /{segment} to {backend.ref}, which never serves them; "
                 f"{serving[0].ref} does",
                 evidence=[route.citation],
-                facts={"route": f"/{part}", "backend": route.to, "expected": serving[0].name},
+                facts={"route": f"/{segment}", "backend": route.to, "expected": serving[0].name},
             )
 
 
-_SERVED_ELSEWHERE = 84
+_SERVED_ELSEWHERE_CONFIDENCE = 84
 _PATH = re.compile(r"(?<![\w.:/])/[a-z][\w-]*/?")
 
 
-def _strange(case: Case, workload: Workload) -> Iterator[_Strange]:
-    """Paths that it refuses again and again, until now, never serves, and is not named after."""
-    own, name = _own_words(case, workload), _LETTERS.sub("", workload.name)
-    for listened in case.listen_to(workload):
-        by_part: dict[str, list[Remark]] = {}
-        for remark in listened.holding(UNKNOWN.texts):
-            # What it serves as well is a prefix that several have in common: /api, or /shop in /shop/orders/17.
-            part = next((p for p in _telling(refused(remark.line)) if not _serves(case, workload, p)), "")
-            if part and not words(part) & own and _LETTERS.sub("", part.lower()) not in name:
-                by_part.setdefault(part, []).append(remark)
-        for part, remarks in by_part.items():
-            last = max(remarks, key=lambda r: r.last)
-            if sum(r.count for r in remarks) >= OFTEN and listened.recency(last.last) >= LATELY:
-                yield _Strange(part, listened.log, last.line)
+def _list_unknown_paths(case: Case, workload: Workload) -> Iterator[_UnknownPath]:
+    """Yield the paths that the workload keeps rejecting, never serves and is not named after."""
+    name_words, name = _collect_name_words(case, workload), _NON_LETTERS.sub("", workload.name)
+    for indexed_log in case.listen_to(workload):
+        by_segment: dict[str, list[Remark]] = {}
+        for line_group in indexed_log.holding(UNKNOWN.texts):
+            # Skip segments that it also serves. They are shared prefixes, such as /shop in /shop/orders/17.
+            segment = next(
+                (
+                    p
+                    for p in _list_significant_segments(refused(line_group.line))
+                    if not _serves_path(case, workload, p)
+                ),
+                "",
+            )
+            if segment and not words(segment) & name_words and _NON_LETTERS.sub("", segment.lower()) not in name:
+                by_segment.setdefault(segment, []).append(line_group)
+        for segment, line_groups in by_segment.items():
+            last = max(line_groups, key=lambda r: r.last)
+            if sum(r.count for r in line_groups) >= OFTEN and indexed_log.recency(last.last) >= LATELY:
+                yield _UnknownPath(segment, indexed_log.log, last.line)
 
 
-_LETTERS = re.compile(r"[^a-z]")
-"""All others: /stationfood is of station-food."""
+_NON_LETTERS = re.compile(r"[^a-z]")
+"""Stripped before comparing, so that /stationfood matches station-food."""
 
 
 @once
-def _own_words(case: Case, workload: Workload) -> frozenset[str]:
-    """Of its name and of its Services': an order that does not exist is refused by the orders themselves."""
-    named = services(case, workload.namespace).values()
-    behind = (own for service, own in named if stores.behind_service(case, service) is workload)
-    return words(workload.name).union(*behind)
+def _collect_name_words(case: Case, workload: Workload) -> frozenset[str]:
+    """Return the words in the names of the workload and its Services.
+
+    A 404 under such a path is normal: the orders service returns one for an unknown order.
+    """
+    candidates = services(case, workload.namespace).values()
+    service_words = (tokens for service, tokens in candidates if stores.behind_service(case, service) is workload)
+    return words(workload.name).union(*service_words)
 
 
-def _telling(path: str) -> list[str]:
-    """The parts of a path that say what it is about, the first one most: ``orders`` of ``/api/v1/orders/17``."""
-    found: list[str] = []
+def _list_significant_segments(path: str) -> list[str]:
+    """Return the segments that identify a path's subject, in order: ``orders`` for ``/api/v1/orders/17``."""
+    segments: list[str] = []
     for part in path.split("?")[0].strip("/").split("/")[:4]:
-        said = words(part)
-        if said & _NOBODYS or "." in part:
-            return found
-        if said and not any(c.isdigit() for c in part):
-            found.append(part)
-    return found
+        tokens = words(part)
+        if tokens & _GENERIC_SEGMENTS or "." in part:
+            return segments
+        if tokens and not any(c.isdigit() for c in part):
+            segments.append(part)
+    return segments
 
 
-def _serves(case: Case, workload: Workload, part: str) -> bool:
-    """Whether its log speaks of such a path without refusing it."""
-    said, path = _without_refusals(case, workload), f"/{part}"
-    return path in said and re.search(rf"(?<![\w.]){re.escape(path)}(?![\w-])", said) is not None
+def _serves_path(case: Case, workload: Workload, segment: str) -> bool:
+    """Return True if the workload logs the path segment in a line that is not a rejection."""
+    log_text, path = _join_served_lines(case, workload), f"/{segment}"
+    return path in log_text and re.search(rf"(?<![\w.]){re.escape(path)}(?![\w-])", log_text) is not None
 
 
 @once
-def _without_refusals(case: Case, workload: Workload) -> str:
-    remarks = (remark for listened in case.listen_to(workload) for remark in listened.holding(("/",)))
-    return "\n".join(remark.line for remark in remarks if not refused(remark.line))
+def _join_served_lines(case: Case, workload: Workload) -> str:
+    line_groups = (line_group for indexed_log in case.listen_to(workload) for line_group in indexed_log.holding(("/",)))
+    return "\n".join(line_group.line for line_group in line_groups if not refused(line_group.line))
 
 
-def _judge(case: Case, gateway: Workload, routes: list[Route], workload: Workload, strange: _Strange) -> Finding | None:
-    there = [r for r in routes if r.service is not None and stores.behind_service(case, r.service) is workload]
-    if not there:
+def _check_unknown_path(
+    case: Case, gateway: Workload, routes: list[Route], workload: Workload, unknown: _UnknownPath
+) -> Finding | None:
+    backend_routes = [r for r in routes if r.service is not None and stores.behind_service(case, r.service) is workload]
+    if not backend_routes:
         return None
-    said = words(strange.part)
-    owner = _owner(case, gateway, routes, workload, strange.part)
-    named = next((r for r in there if said <= words(r.said)), None)
-    if named is None and not owner:
+    path_words = words(unknown.part)
+    owner = _find_path_owner(case, gateway, routes, workload, unknown.part)
+    named_route = next((r for r in backend_routes if path_words <= words(r.said)), None)
+    if named_route is None and not owner:
         return None
-    route = named or there[-1]
-    whose = f", which {owner} serves," if owner else ""
-    cause, facts = Cause.GATEWAY_MISROUTED, {"route": f"/{strange.part}", "backend": route.to, "expected": owner}
-    if named is not None and not passes_on(case, gateway):  # no route of his, but the address of somebody whom he needs
+    route = named_route or backend_routes[-1]
+    owner_note = f", which {owner} serves," if owner else ""
+    cause, facts = Cause.GATEWAY_MISROUTED, {"route": f"/{unknown.part}", "backend": route.to, "expected": owner}
+    if named_route is not None and not passes_on(case, gateway):  # a dependency address, not a route
         cause = Cause.DEPENDENCY_ADDRESS_WRONG
         facts = {"variable": route.said, "address": route.to, "expected": owner, "problem": "Service"}
     return of_workload(
         cause,
         gateway,
-        confidence=(90 if named is not None and owner else 82) if passes_on(case, gateway) or named is not None else 72,
-        summary=f"{gateway.ref} sends requests of /{strange.part}{whose} to {workload.ref}, which does not know them",
-        evidence=[citing.of_log(strange.log, strange.line), route.citation],
+        confidence=(90 if named_route is not None and owner else 82)
+        if passes_on(case, gateway) or named_route is not None
+        else 72,
+        summary=(
+            f"{gateway.ref} sends requests for /{unknown.part}{owner_note} to {workload.ref}, which does not serve "
+            "that path"
+        ),
+        evidence=[citing.of_log(unknown.log, unknown.line), route.citation],
         facts=facts,
     )
 
 
-def _owner(case: Case, gateway: Workload, routes: list[Route], not_by: Workload, part: str) -> str:
-    """The Service that another route of that path leads to, that is named so, or whose workload serves the path."""
-    said = words(part)
+def _find_path_owner(case: Case, gateway: Workload, routes: list[Route], excluded: Workload, segment: str) -> str:
+    """Return the name of the path's intended backend, found by another route, a Service name or workload logs."""
+    path_words = words(segment)
     for route in routes:
-        if route.service is not None and said <= words(route.said):
-            behind = stores.behind_service(case, route.service)
-            if behind is not None and behind is not not_by:
+        if route.service is not None and path_words <= words(route.said):
+            backend = stores.behind_service(case, route.service)
+            if backend is not None and backend is not excluded:
                 return fields.name(route.service)
-    for name, (service, own) in services(case, gateway.namespace).items():
-        behind = stores.behind_service(case, service)
-        if own and own <= said and behind is not None and behind not in (not_by, gateway):
+    for name, (service, service_words) in services(case, gateway.namespace).items():
+        backend = stores.behind_service(case, service)
+        if service_words and service_words <= path_words and backend is not None and backend not in (excluded, gateway):
             return name
     for other in case.workloads:
-        if other not in (not_by, gateway) and not passes_on(case, other) and _serves(case, other, part):
+        if other not in (excluded, gateway) and not passes_on(case, other) and _serves_path(case, other, segment):
             return other.name
     return ""

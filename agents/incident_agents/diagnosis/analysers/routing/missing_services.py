@@ -1,4 +1,4 @@
-"""How a Service that callers miss is made again: as the journal of changes remembers it, else as they ask for it."""
+"""Advice for recreating a missing Service, based on the change journal or on its clients' configuration."""
 
 from __future__ import annotations
 
@@ -15,36 +15,36 @@ from incident_commander.ports import Object
 
 
 def deleted(case: Case, place: str, name: str) -> tuple[datetime, Object] | None:
-    """When the last Service of that name was deleted, and what it was; None where no journal tells."""
-    known = versions_of(case.evidence.versions, kinds.SERVICE, place, name)
-    if len(known) < 2 or known[0].digest or known[1].content is None:
+    """Return the deletion time and last content of a Service, or None if the change journal has no record."""
+    versions = versions_of(case.evidence.versions, kinds.SERVICE, place, name)
+    if len(versions) < 2 or versions[0].digest or versions[1].content is None:
         return None
-    return known[0].at, known[1].content
+    return versions[0].at, versions[1].content
 
 
 def restoring(case: Case, workload: Workload, name: str, before: Object | None) -> str:
-    """The command that gives a workload its Service (again); in words what kubectl cannot say, or nobody knows."""
+    """Return advice for creating the workload's Service, with a ``kubectl expose`` command where one suffices."""
     selector = ",".join(f"{key}={value}" for key, value in fields.strings(before, "spec", "selector").items())
-    ports = _ports(before) if before is not None else _asked(case, workload, name)
+    ports = _list_port_mappings(before) if before is not None else _infer_port_mappings(case, workload, name)
     simple = len(ports) == 1 and (before is None or (selector and fields.text(before, "spec", "type") == "ClusterIP"))
     if workload.kind == "Deployment" and simple:
         [(port, target)] = ports
-        selected = f" --selector={selector}" if selector else ""
+        selector_flag = f" --selector={selector}" if selector else ""
         return (
-            f"Create it {'again' if before is not None else 'for them'}: kubectl expose deployment/{workload.name} "
-            f"-n {workload.namespace} --name={name} --port={port} --target-port={target}{selected}"
+            f"{'Recreate' if before is not None else 'Create'} the Service: kubectl expose deployment/{workload.name} "
+            f"-n {workload.namespace} --name={name} --port={port} --target-port={target}{selector_flag}"
         )
-    led = f" (port {', '.join(f'{port} to {target}' for port, target in ports[:4])})" if ports else ""
-    return f"Create a Service {name} for {workload.short}{led}."
+    port_note = f" (port {', '.join(f'{port} to {target}' for port, target in ports[:4])})" if ports else ""
+    return f"Create a Service {name} for {workload.short}{port_note}."
 
 
-def _ports(service: Object) -> Sequence[tuple[object, object]]:
+def _list_port_mappings(service: Object) -> Sequence[tuple[object, object]]:
     return [(p.get("port"), p.get("targetPort", p.get("port"))) for p in fields.items(service, "spec", "ports")]
 
 
-def _asked(case: Case, workload: Workload, name: str) -> Sequence[tuple[object, object]]:
-    """Where callers were told to find it, and the port of the containers that this can only mean."""
-    asked = {s.port for _, s in given(case, workload.namespace).get(name, ()) if s.port is not None}
+def _infer_port_mappings(case: Case, workload: Workload, name: str) -> Sequence[tuple[object, object]]:
+    """Pair the ports that clients are configured with and the workload's container port, if it has only one."""
+    client_ports = {s.port for _, s in given(case, workload.namespace).get(name, ()) if s.port is not None}
     containers = fields.items(workload.object, "spec", "template", "spec", "containers")
     declared = {port.get("containerPort") for c in containers for port in fields.items(c, "ports")}
-    return [(port, port if port in declared else next(iter(declared))) for port in asked if len(declared) == 1]
+    return [(port, port if port in declared else next(iter(declared))) for port in client_ports if len(declared) == 1]

@@ -1,4 +1,4 @@
-"""Policies that only the network plugin knows, Cilium's or Calico's, and that came right before connections broke.
+"""Cilium or Calico network policies that were created shortly before connections began to fail.
 
 https://docs.cilium.io/en/stable/security/policy/language/ and
 https://docs.tigera.io/calico/latest/reference/resources/globalnetworkpolicy
@@ -26,106 +26,132 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.ports import Object
 
-_KINDS = re.compile(r"Cilium(Clusterwide)?NetworkPolicy|GlobalNetworkPolicy|NetworkPolicy")
+_POLICY_KINDS = re.compile(r"Cilium(Clusterwide)?NetworkPolicy|GlobalNetworkPolicy|NetworkPolicy")
 _DROPPED = phrases("Timeout", "NetworkUnreachable")
-_NEW = timedelta(days=1)
-_SURE = 84
-_NAMESPACE = "io.kubernetes.pod.namespace"
-_EQUAL = re.compile(r"(?P<key>[\w./-]+)\s*==\s*['\"](?P<value>[^'\"]*)['\"]")
-"""Of Calico's selectors: ``app == 'db' && tier == 'data'``, or ``all()``."""
+_MAX_POLICY_AGE = timedelta(days=1)
+_CONFIDENCE = 84
+_NAMESPACE_LABEL = "io.kubernetes.pod.namespace"
+_EQUALITY = re.compile(r"(?P<key>[\w./-]+)\s*==\s*['\"](?P<value>[^'\"]*)['\"]")
+"""An equality term in a Calico selector such as ``app == 'db' && tier == 'data'``. ``all()`` has none."""
 
 
 def dropped(case: Case) -> Iterator[Finding]:
-    """One finding for each new policy, caller and Service that is well and does not answer him."""
+    """Yield a finding per new policy, client and healthy Service that the client cannot reach."""
     recent = [policy for policy in resources(case).values() if _is_new(case, policy)]
     for service in case.evidence.of(kinds.SERVICE) if recent else ():
-        behind = case.topology.pods_of(service)
-        if not behind or not endpoints.ready(case, service):
+        backend_pods = case.topology.pods_of(service)
+        if not backend_pods or not endpoints.ready(case, service):
             continue
-        labels = fields.strings(behind[0], "metadata", "labels")
-        for caller, complaint in case.complaints_about.get(reference(service), ()):
-            if not _DROPPED.search(complaint.line):
+        labels = fields.strings(backend_pods[0], "metadata", "labels")
+        for caller, error in case.complaints_about.get(reference(service), ()):
+            if not _DROPPED.search(error.line):
                 continue
-            said = citing.of_log(complaint.log, complaint.line)
+            citation = citing.of_log(error.log, error.line)
             for policy in recent:
-                into = _bounds(policy, "ingress") and _selects(policy, labels, fields.namespace(service))
-                out_of = _bounds(policy, "egress") and _selects(policy, caller.labels, caller.namespace)
-                if into or out_of:
-                    answers = f"Service {fields.name(service)}, whose pods are well and do not answer it"
-                    found = _finding(
-                        policy, "Ingress" if into else "Egress", caller, fields.name(service), answers, said
+                restricts_ingress = _restricts_direction(policy, "ingress") and _selects_pod(
+                    policy, labels, fields.namespace(service)
+                )
+                restricts_egress = _restricts_direction(policy, "egress") and _selects_pod(
+                    policy, caller.labels, caller.namespace
+                )
+                if restricts_ingress or restricts_egress:
+                    description = f"Service {fields.name(service)}, whose pods are healthy but unreachable"
+                    finding = _build_finding(
+                        policy,
+                        "Ingress" if restricts_ingress else "Egress",
+                        caller,
+                        fields.name(service),
+                        description,
+                        citation,
                     )
-                    yield replace(found, about=found.about | {reference(service)})
-    yield from _from_api_server(case, [policy for policy in recent if _bounds(policy, "egress")])
+                    yield replace(finding, about=finding.about | {reference(service)})
+    yield from _find_api_server_drops(case, [policy for policy in recent if _restricts_direction(policy, "egress")])
 
 
-def _from_api_server(case: Case, recent: Sequence[Object]) -> Iterator[Finding]:
-    """The same of the API server, which no pod stands behind: it answers others."""
+def _find_api_server_drops(case: Case, recent: Sequence[Object]) -> Iterator[Finding]:
+    """Yield findings for new egress policies that select a client that cannot reach the API server."""
     for caller in case.workloads if recent else ():
-        lost = (c for c in case.complaints[caller.ref] if is_api_server(c.address) and _DROPPED.search(c.line))
-        said = next(lost, None)
-        for policy in recent if said is not None else ():
-            if said is not None and _selects(policy, caller.labels, caller.namespace):
-                cited = citing.of_log(said.log, said.line)
-                yield _finding(
-                    policy, "Egress", caller, "the API server", "the API server, which answers others", cited
+        errors = (c for c in case.complaints[caller.ref] if is_api_server(c.address) and _DROPPED.search(c.line))
+        error = next(errors, None)
+        for policy in recent if error is not None else ():
+            if error is not None and _selects_pod(policy, caller.labels, caller.namespace):
+                citation = citing.of_log(error.log, error.line)
+                yield _build_finding(
+                    policy,
+                    "Egress",
+                    caller,
+                    "the API server",
+                    "the API server, which other clients can reach",
+                    citation,
                 )
 
 
 def _is_new(case: Case, policy: Object) -> bool:
-    made = fields.created(policy)
-    return _KINDS.fullmatch(fields.text(policy, "kind")) is not None and made is not None and case.now - made < _NEW
+    created_at = fields.created(policy)
+    return (
+        _POLICY_KINDS.fullmatch(fields.text(policy, "kind")) is not None
+        and created_at is not None
+        and case.now - created_at < _MAX_POLICY_AGE
+    )
 
 
-def _bounds(policy: Object, direction: str) -> bool:
-    """Whether it says anything of a direction; what it does not allow there is dropped."""
+def _restricts_direction(policy: Object, direction: str) -> bool:
+    """Return True if the policy covers the direction, in which case traffic that it does not allow is dropped."""
     types = [word.lower() for word in fields.words(policy, "spec", "types")]
     spec = fields.mapping(policy, "spec")
     return direction in types if types else direction in spec or f"{direction}Deny" in spec
 
 
-def _selects(policy: Object, labels: dict[str, str], place: str) -> bool:
-    if fields.namespace(policy) not in ("", place):
+def _selects_pod(policy: Object, labels: dict[str, str], namespace: str) -> bool:
+    if fields.namespace(policy) not in ("", namespace):
         return False
-    written = fields.text(policy, "spec", "selector")
-    if written:
-        return all(labels.get(pair["key"]) == pair["value"] for pair in _EQUAL.finditer(written))
-    wanted = fields.strings(policy, "spec", "endpointSelector", "matchLabels")
-    own = {**labels, _NAMESPACE: place}
-    if not all(own.get(key.removeprefix("k8s:")) == value for key, value in wanted.items()):
+    calico_selector = fields.text(policy, "spec", "selector")
+    if calico_selector:
+        return all(labels.get(pair["key"]) == pair["value"] for pair in _EQUALITY.finditer(calico_selector))
+    match_labels = fields.strings(policy, "spec", "endpointSelector", "matchLabels")
+    pod_labels = {**labels, _NAMESPACE_LABEL: namespace}
+    if not all(pod_labels.get(key.removeprefix("k8s:")) == value for key, value in match_labels.items()):
         return False
-    return all(_holds(one, own) for one in fields.items(policy, "spec", "endpointSelector", "matchExpressions"))
+    return all(
+        _matches_expression(expression, pod_labels)
+        for expression in fields.items(policy, "spec", "endpointSelector", "matchExpressions")
+    )
 
 
-def _holds(expression: Object, labels: dict[str, str]) -> bool:
-    """https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#set-based-requirement"""
+def _matches_expression(expression: Object, labels: dict[str, str]) -> bool:
+    """Evaluate a set-based label requirement.
+
+    https://kubernetes.io/docs/concepts/overview/working-with-objects/labels/#set-based-requirement
+    """
     value = labels.get(fields.text(expression, "key").removeprefix("k8s:"))
-    named = value in fields.words(expression, "values")
-    return {"In": named, "NotIn": not named, "Exists": value is not None}.get(
+    is_listed = value in fields.words(expression, "values")
+    return {"In": is_listed, "NotIn": not is_listed, "Exists": value is not None}.get(
         fields.text(expression, "operator"), value is None
     )
 
 
-def _finding(policy: Object, direction: str, caller: Workload, dependency: str, other: str, said: Citation) -> Finding:
+def _build_finding(
+    policy: Object, direction: str, caller: Workload, dependency: str, description: str, citation: Citation
+) -> Finding:
     kind, name = fields.text(policy, "kind"), fields.name(policy)
-    # Who is denied one thing is allowed nothing else, unless a policy says so.
-    only = direction.lower() not in fields.mapping(policy, "spec") and kind.startswith("Cilium")
+    # A deny rule also enables default deny for everything that no other policy allows.
+    deny_only = direction.lower() not in fields.mapping(policy, "spec") and kind.startswith("Cilium")
     remedy = Remedy(
-        f"Allow that connection in {kind} {name}, with its port, or take the policy back until it does.",
+        f"Allow that connection and its port in {kind} {name}, or revert the policy until it is corrected.",
         target=f"{kind}/{name}",
     )
-    if only:
+    if deny_only:
         remedy = Remedy(
-            f"Set enableDefaultDeny: {{{direction.lower()}: false}} in {kind} {name}: else it "
-            "allows nothing but what other policies do.",
+            f"Set enableDefaultDeny: {{{direction.lower()}: false}} in {kind} {name}. Otherwise it drops all traffic "
+            "that no other policy allows.",
             target=f"{kind}/{name}",
         )
     return of_object(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
-        confidence=_SURE,
-        summary=f"{kind} {name}, which is new, bounds {direction.lower()} between {caller.ref} and {other}",
-        evidence=(citing.of_object(policy, "spec"), citing.of_object(policy, "metadata.creationTimestamp"), said),
+        confidence=_CONFIDENCE,
+        summary=f"the new {kind} {name} restricts {direction.lower()} between {caller.ref} and {description}",
+        evidence=(citing.of_object(policy, "spec"), citing.of_object(policy, "metadata.creationTimestamp"), citation),
         facts={
             "networkPolicy": name,
             "direction": direction,

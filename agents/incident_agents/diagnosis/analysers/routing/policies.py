@@ -1,4 +1,4 @@
-"""A NetworkPolicy keeps a caller from a Service whose pods are well, from DNS, the API server, or hosts outside."""
+"""A NetworkPolicy blocks a client from a healthy Service, DNS, the API server or an external host."""
 
 from __future__ import annotations
 
@@ -38,71 +38,73 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.NETWORK_POLICY, kinds.SERVICE), logs=True),
 )
 _TIMED_OUT = phrases("Timeout", "NetworkUnreachable")
-"""What is dropped is never answered; some plugins refuse it at once."""
-_UNSYNCED = Phrases(
+"""Dropped packets cause timeouts; some network plugins reject them immediately instead."""
+_CACHE_SYNC_ERRORS = Phrases(
     pattern
     for error in known_errors.ALL
     if error.name in ("CachesNotFilled", "SourcesNotRead")
     for pattern in error.phrases.patterns
 )
-_OFTEN = 3
+_MIN_ERRORS = 3
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each policy and pair that it separates, when the caller complains."""
+    """Yield a finding per policy and blocked connection for which the client logs errors."""
     yield from kept_out(case)
     yield from denied(case)
     yield from captured(case)
     yield from dropped(case)
     if not case.evidence.of(kinds.NETWORK_POLICY):
         return
-    yield from _without_names(case)
-    yield from _without_way_out(case)
-    yield from _with_empty_caches(case)
+    yield from _find_blocked_dns(case)
+    yield from _find_blocked_egress(case)
+    yield from _find_blocked_cache_sync(case)
     for service in case.evidence.of(kinds.SERVICE):
-        behind = case.topology.pods_of(service)
-        if not behind or not endpoints.ready(case, service):
+        backend_pods = case.topology.pods_of(service)
+        if not backend_pods or not endpoints.ready(case, service):
             continue
-        for caller, complaint in case.complaints_about.get(reference(service), ()):
+        for caller, error in case.complaints_about.get(reference(service), ()):
             for pod in caller.living[:1]:
-                for policy, direction in _between(case, pod, behind[0], service):
-                    said = citing.of_log(complaint.log, complaint.line)
-                    yield _finding(case, policy, direction, caller, service, said)
+                for policy, direction in _find_blocking_policies(case, pod, backend_pods[0], service):
+                    citation = citing.of_log(error.log, error.line)
+                    yield _build_finding(case, policy, direction, caller, service, citation)
 
 
-def _without_names(case: Case) -> Iterator[Finding]:
-    """Names do not resolve for a workload that no policy lets out to port 53: the most frequent gap of egress rules."""
+def _find_blocked_dns(case: Case) -> Iterator[Finding]:
+    """Yield findings for failed lookups where no egress rule allows port 53, the most common omission."""
     resolver = {"metadata": {"namespace": "kube-system", "labels": {"k8s-app": "kube-dns"}}}
-    cache = _node_cache(case)
+    cache = _find_node_dns_cache(case)
     for workload in case.workloads:
         unresolved = [c for c in case.complaints[workload.ref] if c.of_name]
-        applied = _restricting(case, workload) if unresolved else []
-        if not applied:
+        policies = _list_egress_policies(case, workload) if unresolved else []
+        if not policies:
             continue
-        said = citing.of_log(unresolved[-1].log, unresolved[-1].line)
-        if not any(_admits(case, p, resolver, "Egress", "to", _DNS) for p in applied):
-            yield _finding(case, _strictest(applied, "Egress"), "Egress", workload, None, said)
-        elif cache and not any(_admits_address(p, cache, _DNS) for p in applied):
-            yield _by_address(applied[0], workload, f"the DNS cache of its node ({cache})", [f"{cache}/32"], "53", said)
+        citation = citing.of_log(unresolved[-1].log, unresolved[-1].line)
+        if not any(_allows_pod(case, p, resolver, "Egress", "to", _DNS_PORTS) for p in policies):
+            yield _build_finding(case, _pick_strictest(policies, "Egress"), "Egress", workload, None, citation)
+        elif cache and not any(_allows_address(p, cache, _DNS_PORTS) for p in policies):
+            yield _report_missing_ip_block(
+                policies[0], workload, f"the DNS cache of its node ({cache})", [f"{cache}/32"], "53", citation
+            )
 
 
-def _restricting(case: Case, workload: Workload) -> list[Object]:
-    """The policies that bound whom its pods may call."""
+def _list_egress_policies(case: Case, workload: Workload) -> list[Object]:
+    """Return the policies that restrict the workload's egress."""
     return [
         p for p in case.evidence.of(kinds.NETWORK_POLICY) for pod in workload.living[:1] if _applies(p, pod, "Egress")
     ]
 
 
 _Ports = frozenset[tuple[int, str]]
-"""Numbers with their protocols."""
-_DNS = frozenset({(53, "UDP")})
-"""Resolvers ask by TCP only after an answer by UDP that was too long (RFC 7766, section 5)."""
-_LOCAL = re.compile(r"169\.254\.\d{1,3}\.\d{1,3}")
-_CACHE = re.compile(r"node-?(?:local-?dns|cache)|dns-node-cache")
+"""Pairs of port number and protocol."""
+_DNS_PORTS = frozenset({(53, "UDP")})
+"""Resolvers fall back to TCP only after a truncated UDP response (RFC 7766, section 5)."""
+_LINK_LOCAL_IP = re.compile(r"169\.254\.\d{1,3}\.\d{1,3}")
+_NODE_CACHE_NAME = re.compile(r"node-?(?:local-?dns|cache)|dns-node-cache")
 
 
-def _node_cache(case: Case) -> str:
-    """The address of the DNS caches that run on the nodes' own network, where no selector of pods reaches them.
+def _find_node_dns_cache(case: Case) -> str:
+    """Return the NodeLocal DNSCache address, if any. It uses the host network, so no pod selector matches it.
 
     https://kubernetes.io/docs/tasks/administer-cluster/nodelocaldns/
     """
@@ -111,27 +113,27 @@ def _node_cache(case: Case) -> str:
         if workload.kind != "DaemonSet" or not workload.ready or not fields.flag(spec, "hostNetwork"):
             continue
         for container in fields.items(spec, "containers"):
-            if _CACHE.search(f"{workload.name} {fields.text(container, 'image')}"):
-                given = " ".join((*fields.words(container, "args"), *fields.words(container, "command")))
-                found = _LOCAL.search(given)
-                return found[0] if found is not None else "169.254.20.10"
+            if _NODE_CACHE_NAME.search(f"{workload.name} {fields.text(container, 'image')}"):
+                command_line = " ".join((*fields.words(container, "args"), *fields.words(container, "command")))
+                match = _LINK_LOCAL_IP.search(command_line)
+                return match[0] if match is not None else "169.254.20.10"
     return ""
 
 
-def _admits_address(policy: Object, address: str, ports: _Ports) -> bool:
-    """Whether it lets pods out to an address that is no pod's."""
+def _allows_address(policy: Object, address: str, ports: _Ports) -> bool:
+    """Return True if the policy allows egress to a non-pod address on one of the ports."""
     return any(
-        _any_port(rule, ports)
+        _allows_any_port(rule, ports)
         and (
             not fields.items(rule, "to")
-            or any(_holds(fields.mapping(peer, "ipBlock"), address) for peer in fields.items(rule, "to"))
+            or any(_block_contains(fields.mapping(peer, "ipBlock"), address) for peer in fields.items(rule, "to"))
         )
         for rule in fields.items(policy, "spec", "egress")
     )
 
 
-def _holds(block: dict[str, Any], address: str) -> bool:
-    """``address`` empty: any that is not private."""
+def _block_contains(block: dict[str, Any], address: str) -> bool:
+    """Return True if the ipBlock contains the address. An empty address means any public address."""
     try:
         network = ipaddress.ip_network(fields.text(block, "cidr"), strict=False)
         if not address:
@@ -144,225 +146,242 @@ def _holds(block: dict[str, Any], address: str) -> bool:
         return False
 
 
-def _without_way_out(case: Case) -> Iterator[Finding]:
-    """The API server and hosts outside have no pods that a selector could mean: only an ``ipBlock`` lets pods there."""
+def _find_blocked_egress(case: Case) -> Iterator[Finding]:
+    """Yield findings for blocked egress to the API server or external hosts, which only an ``ipBlock`` can match."""
     for workload in case.workloads:
-        late = [c for c in case.complaints[workload.ref] if not c.of_name and _TIMED_OUT.search(c.line)]
-        lasts = len(late) >= _OFTEN and max(c.at for c in late) >= NOW
-        applied = _restricting(case, workload) if lasts else []
-        for complaint in late if applied else ():
-            host, port = complaint.address.host, complaint.address.port or 443
-            wanted, cited = frozenset({(port, "TCP")}), citing.of_log(complaint.log, complaint.line)
-            if is_api_server(complaint.address):
-                if not _to_api_server(applied, port):
-                    yield _by_address(applied[0], workload, *_api_server(case), cited)
+        timeouts = [c for c in case.complaints[workload.ref] if not c.of_name and _TIMED_OUT.search(c.line)]
+        is_ongoing = len(timeouts) >= _MIN_ERRORS and max(c.at for c in timeouts) >= NOW
+        policies = _list_egress_policies(case, workload) if is_ongoing else []
+        for error in timeouts if policies else ():
+            host, port = error.address.host, error.address.port or 443
+            ports, citation = frozenset({(port, "TCP")}), citing.of_log(error.log, error.line)
+            if is_api_server(error.address):
+                if not _may_allow_api_server(policies, port):
+                    yield _report_missing_ip_block(policies[0], workload, *_describe_api_server(case), citation)
                     break
             elif is_outside(case, host) and not any(
-                _admits_address(p, host if is_ip(host) else "", wanted) for p in applied
+                _allows_address(p, host if is_ip(host) else "", ports) for p in policies
             ):
-                yield _by_address(applied[0], workload, host, [], str(port), cited)
+                yield _report_missing_ip_block(policies[0], workload, host, [], str(port), citation)
                 break
 
 
-def _with_empty_caches(case: Case) -> Iterator[Finding]:
-    """A controller that gives up waiting for its first lists names no address; it is the API server's."""
+def _find_blocked_cache_sync(case: Case) -> Iterator[Finding]:
+    """Yield findings for controllers whose cache sync times out. The error omits the API server's address."""
     for workload in case.workloads:
-        applied = _restricting(case, workload) if case.sick_of(workload) else []
-        closed = applied and not _to_api_server(applied, 443)
-        if closed and (heard := log_matches.said(case, workload, _UNSYNCED, often=1)):
-            cited = citing.of_log(*heard[-1])
-            yield _by_address(_strictest(applied, "Egress"), workload, *_api_server(case), cited)
+        policies = _list_egress_policies(case, workload) if case.sick_of(workload) else []
+        is_blocked = policies and not _may_allow_api_server(policies, 443)
+        if is_blocked and (errors := log_matches.said(case, workload, _CACHE_SYNC_ERRORS, often=1)):
+            citation = citing.of_log(*errors[-1])
+            yield _report_missing_ip_block(
+                _pick_strictest(policies, "Egress"), workload, *_describe_api_server(case), citation
+            )
 
 
-def _to_api_server(applied: Sequence[Object], port: int) -> bool:
-    """Whether one of them may let pods out to it."""
+def _may_allow_api_server(policies: Sequence[Object], port: int) -> bool:
+    """Return True if any of the policies might allow egress to the API server."""
     ports = frozenset({(port, "TCP"), (6443, "TCP")})
-    return any(_admits_address(policy, "", ports) or _names_addresses(policy) for policy in applied)
+    return any(_allows_address(policy, "", ports) or _has_ip_block(policy) for policy in policies)
 
 
-def _names_addresses(policy: Object) -> bool:
+def _has_ip_block(policy: Object) -> bool:
     return any(
         peer.get("ipBlock") for rule in fields.items(policy, "spec", "egress") for peer in fields.items(rule, "to")
     )
 
 
-def _api_server(case: Case) -> tuple[str, list[str], str]:
-    """Who it is, its own addresses and its ports: policies are applied to where a Service leads."""
-    found = case.find(kinds.ENDPOINTS, "default", "kubernetes")
+def _describe_api_server(case: Case) -> tuple[str, list[str], str]:
+    """Return the API server's display name, endpoint CIDRs and ports. Policies match endpoints, not cluster IPs."""
+    api_endpoints = case.find(kinds.ENDPOINTS, "default", "kubernetes")
     subsets = [
-        fields.text(one, "ip") for part in fields.items(found, "subsets") for one in fields.items(part, "addresses")
+        fields.text(entry, "ip")
+        for part in fields.items(api_endpoints, "subsets")
+        for entry in fields.items(part, "addresses")
     ]
     slices = [
         address
         for part in case.evidence.of(kinds.ENDPOINT_SLICE)
         if (fields.namespace(part), fields.text(part, "metadata", "labels", "kubernetes.io/service-name"))
         == ("default", "kubernetes")
-        for one in fields.items(part, "endpoints")
-        for address in fields.words(one, "addresses")
+        for entry in fields.items(part, "endpoints")
+        for address in fields.words(entry, "addresses")
     ]
     return "the API server", [f"{address}/32" for address in dict.fromkeys((*subsets, *slices))][:3], "443 and 6443"
 
 
-def _by_address(policy: Object, caller: Workload, whom: str, blocks: list[str], ports: str, said: Citation) -> Finding:
+def _report_missing_ip_block(
+    policy: Object, caller: Workload, destination: str, blocks: list[str], ports: str, citation: Citation
+) -> Finding:
     name = fields.name(policy)
-    where = f"ipBlock {', '.join(blocks)}" if blocks else "an ipBlock with its addresses"
+    peer = f"ipBlock {', '.join(blocks)}" if blocks else "an ipBlock with its addresses"
     return of_object(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=90,
-        summary=f"NetworkPolicy {name} does not let {caller.ref} reach {whom}, "
-        "which no selector of pods can allow (Egress)",
-        evidence=(citing.of_object(policy, "spec.egress"), said),
+        summary=f"NetworkPolicy {name} does not let {caller.ref} reach {destination}, "
+        "which no pod selector can match (Egress)",
+        evidence=(citing.of_object(policy, "spec.egress"), citation),
         facts={
             "networkPolicy": name,
             "direction": "Egress",
-            "dependency": whom,
+            "dependency": destination,
             "dependent": caller.short,
             "remedy": Remedy(
-                f"Add an egress rule to NetworkPolicy {name}: to {where}, port {ports}.", target=f"NetworkPolicy/{name}"
+                f"Add an egress rule to NetworkPolicy {name}: to {peer}, port {ports}.", target=f"NetworkPolicy/{name}"
             ),
         },
         about=[caller],
     )
 
 
-def _targets(service: Object, pod: Object) -> _Ports:
-    """The ports of a pod that a Service sends to; empty when that cannot be told."""
+def _resolve_target_ports(service: Object, pod: Object) -> _Ports:
+    """Return the pod ports that the Service targets, or an empty set if they cannot be determined."""
     return frozenset(
-        (number, _protocol(part))
+        (number, _get_protocol(part))
         for part in fields.items(service, "spec", "ports")
         for spec in fields.items(pod, "spec", "containers")
         if (number := number_of(spec, part.get("targetPort") or part.get("port"))) is not None
     )
 
 
-def _between(case: Case, caller: Object, callee: Object, service: Object) -> Iterator[tuple[Object, str]]:
-    """A policy that applies on either side, when no policy of that side lets the other in or out."""
-    ports = _targets(service, callee)
+def _find_blocking_policies(
+    case: Case, caller: Object, callee: Object, service: Object
+) -> Iterator[tuple[Object, str]]:
+    """Yield a policy and direction for each side of the connection on which no policy allows it."""
+    ports = _resolve_target_ports(service, callee)
     for subject, other, direction, key in ((callee, caller, "Ingress", "from"), (caller, callee, "Egress", "to")):
-        applied = [p for p in case.evidence.of(kinds.NETWORK_POLICY) if _applies(p, subject, direction)]
-        if applied and not any(_admits(case, p, other, direction, key, ports) for p in applied):
-            nearly = (
-                p for p in applied if _admits(case, p, other, direction, key, frozenset()) or _lacks(case, p, other)
+        policies = [p for p in case.evidence.of(kinds.NETWORK_POLICY) if _applies(p, subject, direction)]
+        if policies and not any(_allows_pod(case, p, other, direction, key, ports) for p in policies):
+            near_misses = (
+                p
+                for p in policies
+                if _allows_pod(case, p, other, direction, key, frozenset())
+                or _find_missing_namespace_label(case, p, other)
             )
-            yield next(nearly, _strictest(applied, direction)), direction
+            yield next(near_misses, _pick_strictest(policies, direction)), direction
 
 
-def _lacks(case: Case, policy: Object, caller: Object) -> str:
-    """The label that a policy wants of the caller's namespace, which that one does not have at all; else empty."""
-    here = case.find(kinds.NAMESPACE, "", fields.namespace(caller))
-    labels = fields.strings(here, "metadata", "labels")
-    for rule in fields.items(policy, "spec", "ingress") if here is not None else ():
+def _find_missing_namespace_label(case: Case, policy: Object, caller: Object) -> str:
+    """Return the single label that the policy requires and the caller's namespace lacks, or an empty string."""
+    namespace = case.find(kinds.NAMESPACE, "", fields.namespace(caller))
+    labels = fields.strings(namespace, "metadata", "labels")
+    for rule in fields.items(policy, "spec", "ingress") if namespace is not None else ():
         for peer in fields.items(rule, "from"):
-            wanted = fields.strings(peer, "namespaceSelector", "matchLabels")
-            missing = [f"{key}={value}" for key, value in wanted.items() if key not in labels]
+            required = fields.strings(peer, "namespaceSelector", "matchLabels")
+            missing = [f"{key}={value}" for key, value in required.items() if key not in labels]
             if len(missing) == 1 and ("podSelector" not in peer or _matches(peer["podSelector"], caller)):
                 return missing[0]
     return ""
 
 
-def _strictest(applied: Sequence[Object], direction: str) -> Object:
-    """Who denies everything is meant, where the others allow one thing each."""
-    return next((p for p in applied if not fields.items(p, "spec", direction.lower())), applied[0])
+def _pick_strictest(policies: Sequence[Object], direction: str) -> Object:
+    """Return the default-deny policy if there is one, otherwise the first policy."""
+    return next((p for p in policies if not fields.items(p, "spec", direction.lower())), policies[0])
 
 
 def _applies(policy: Object, pod: Object, direction: str) -> bool:
     types = fields.words(policy, "spec", "policyTypes") or ["Ingress"]
-    same = fields.namespace(policy) == fields.namespace(pod)
-    return same and direction in types and _matches(fields.mapping(policy, "spec", "podSelector"), pod)
+    same_namespace = fields.namespace(policy) == fields.namespace(pod)
+    return same_namespace and direction in types and _matches(fields.mapping(policy, "spec", "podSelector"), pod)
 
 
 def _matches(selector: dict[str, Any], obj: Object) -> bool:
     return matches_selector(fields.strings(obj, "metadata", "labels"), selector)
 
 
-def _admits(case: Case, policy: Object, other: Object, direction: str, key: str, ports: _Ports) -> bool:
-    """A port that is named, not numbered, is taken for the right one, so as not to accuse wrongly."""
+def _allows_pod(case: Case, policy: Object, other: Object, direction: str, key: str, ports: _Ports) -> bool:
+    """Return True if the policy allows the other pod. Named ports are assumed to match, to avoid false positives."""
     for rule in fields.items(policy, "spec", direction.lower()):
         peers = fields.items(rule, key)
-        if _any_port(rule, ports) and (not peers or any(_peer(case, policy, peer, other) for peer in peers)):
+        if _allows_any_port(rule, ports) and (
+            not peers or any(_matches_peer(case, policy, peer, other) for peer in peers)
+        ):
             return True
     return False
 
 
-def _any_port(rule: dict[str, Any], wanted: _Ports) -> bool:
-    """``wanted`` empty: whichever."""
+def _allows_any_port(rule: dict[str, Any], ports: _Ports) -> bool:
+    """Return True if the rule allows any of the ports. An empty set matches every rule."""
     allowed = fields.items(rule, "ports")
-    if not allowed or not wanted:
+    if not allowed or not ports:
         return True
     for entry in allowed:
         first = fields.integer(entry, "port")
         last = fields.integer(entry, "endPort") or first
-        numbers = [port for port, protocol in wanted if protocol == _protocol(entry)]
+        numbers = [port for port, protocol in ports if protocol == _get_protocol(entry)]
         if any(first is None or last is None or first <= port <= last for port in numbers):
             return True
     return False
 
 
-def _protocol(port: dict[str, Any]) -> str:
-    """Policies and Services alike mean TCP where they name none (``NetworkPolicyPort``, ``ServicePort``)."""
+def _get_protocol(port: dict[str, Any]) -> str:
+    """Return the port's protocol. Both ``NetworkPolicyPort`` and ``ServicePort`` default to TCP."""
     return fields.text(port, "protocol") or "TCP"
 
 
-def _of_node(pod: Object) -> bool:
-    """Whether it comes from its node's address: then no selector of pods or namespaces means it.
+def _uses_host_network(pod: Object) -> bool:
+    """Return True if the pod uses its node's address, which no pod or namespace selector matches.
 
     https://kubernetes.io/docs/concepts/services-networking/network-policies/#networkpolicy-and-hostnetwork-pods
     """
     return fields.flag(pod, "spec", "hostNetwork") is True
 
 
-def _peer(case: Case, policy: Object, peer: dict[str, Any], other: Object) -> bool:
-    if "ipBlock" in peer or _of_node(other):
+def _matches_peer(case: Case, policy: Object, peer: dict[str, Any], other: Object) -> bool:
+    if "ipBlock" in peer or _uses_host_network(other):
         return "ipBlock" in peer
     if "namespaceSelector" in peer:
         namespace = case.find(kinds.NAMESPACE, "", fields.namespace(other))
         known = namespace or {"metadata": {"labels": {"kubernetes.io/metadata.name": fields.namespace(other)}}}
-        if not _matches(fields.mapping(peer, "namespaceSelector"), known) and (namespace is not None or _by_name(peer)):
+        if not _matches(fields.mapping(peer, "namespaceSelector"), known) and (
+            namespace is not None or _selects_only_by_name(peer)
+        ):
             return False
     elif fields.namespace(policy) != fields.namespace(other):
         return False
     return "podSelector" not in peer or _matches(fields.mapping(peer, "podSelector"), other)
 
 
-def _by_name(peer: dict[str, Any]) -> bool:
-    """Whether a namespace is selected by nothing but its name, which needs no reading of its labels."""
+def _selects_only_by_name(peer: dict[str, Any]) -> bool:
+    """Return True if the peer selects namespaces only by name, so that their labels are not needed."""
     selector = fields.mapping(peer, "namespaceSelector")
     keys = {e.get("key") for e in fields.items(selector, "matchExpressions")}
     return keys | fields.strings(selector, "matchLabels").keys() == {"kubernetes.io/metadata.name"}
 
 
-def _finding(
-    case: Case, policy: Object, direction: str, caller: Workload, service: Object | None, said: Citation
+def _build_finding(
+    case: Case, policy: Object, direction: str, caller: Workload, service: Object | None, citation: Citation
 ) -> Finding:
-    """``service`` None: the cluster's DNS."""
+    """Report a blocked connection to a Service, or to the cluster DNS if ``service`` is None."""
     name, dependency = fields.name(policy), fields.name(service) if service is not None else "kube-dns"
-    what, remedy = f"reach Service {dependency}", _port_of_service(case, policy, direction, service)
-    label = _lacks(case, policy, caller.living[0]) if direction == "Ingress" else ""
+    action, remedy = f"reach Service {dependency}", _advise_target_port(case, policy, direction, service)
+    label = _find_missing_namespace_label(case, policy, caller.living[0]) if direction == "Ingress" else ""
     if label:
-        what += f": it lets in namespaces with the label {label}, which {caller.namespace} does not have"
-        remedy = f"If it should pass, give its namespace that label: kubectl label namespace {caller.namespace} {label}"
-    elif direction == "Ingress" and _of_node(caller.living[0]):
-        what += f": {caller.name} has its nodes' own addresses, which no selector of pods or namespaces means"
+        action += f": it allows namespaces with the label {label}, which {caller.namespace} does not have"
+        remedy = (
+            f"If the client should have access, label its namespace: kubectl label namespace {caller.namespace} {label}"
+        )
+    elif direction == "Ingress" and _uses_host_network(caller.living[0]):
+        action += f": {caller.name} uses hostNetwork, so no pod or namespace selector matches it"
         remedy = Remedy(
-            f"Let the nodes' addresses in: an ipBlock with them under ingress.from of NetworkPolicy {name}.",
+            f"Add an ipBlock with the node addresses under ingress.from of NetworkPolicy {name}.",
             target=f"NetworkPolicy/{name}",
         )
     if service is None:
-        what = "resolve any name: it may not ask the cluster's DNS by UDP"
+        action = "resolve any name: UDP traffic to the cluster DNS is blocked"
         remedy = Remedy(
             "Allow egress to port 53 (UDP and TCP) of the pods k8s-app=kube-dns in kube-system, "
-            f"in NetworkPolicy {name} or in one of its own.",
+            f"in NetworkPolicy {name} or in a separate policy.",
             target=f"NetworkPolicy/{name}",
         )
     return of_object(
         Cause.NETWORK_POLICY_BLOCKS,
         policy,
         confidence=88,
-        summary=f"NetworkPolicy {name} does not let {caller.ref} {what} ({direction})",
+        summary=f"NetworkPolicy {name} does not let {caller.ref} {action} ({direction})",
         evidence=(
             citing.of_object(policy, "spec"),
-            said,
+            citation,
             *(endpoints.cited(case, service)[:1] if service is not None else ()),
         ),
         facts={
@@ -376,21 +395,25 @@ def _finding(
     )
 
 
-def _port_of_service(case: Case, policy: Object, direction: str, service: Object | None) -> str:
-    """What helps where a policy allows the port of the Service, and not that of its pods, which is what counts.
+def _advise_target_port(case: Case, policy: Object, direction: str, service: Object | None) -> str:
+    """Return a remedy if the policy allows the Service port instead of the pod port, which is the one it matches.
 
     https://kubernetes.io/docs/concepts/services-networking/network-policies/#behavior-of-to-and-from-selectors
     """
-    behind = case.topology.pods_of(service) if service is not None else []
-    targets = {port for port, _ in _targets(service, behind[0])} if service is not None and behind else set()
-    own = {fields.integer(part, "port") for part in fields.items(service, "spec", "ports")} - {None, *targets}
+    backend_pods = case.topology.pods_of(service) if service is not None else []
+    targets = (
+        {port for port, _ in _resolve_target_ports(service, backend_pods[0])}
+        if service is not None and backend_pods
+        else set()
+    )
+    service_ports = {fields.integer(part, "port") for part in fields.items(service, "spec", "ports")} - {None, *targets}
     rules = fields.items(policy, "spec", direction.lower())
     allowed = {fields.integer(entry, "port") for rule in rules for entry in fields.items(rule, "ports")}
-    if not own & allowed or not targets:
+    if not service_ports & allowed or not targets:
         return ""
-    wrong, right = next(iter(own & allowed)), min(targets)
+    service_port, pod_port = next(iter(service_ports & allowed)), min(targets)
     return Remedy(
-        f"Write port {right} instead of {wrong} in NetworkPolicy {fields.name(policy)}: policies "
-        "count the port of the pods, not that of their Service.",
+        f"Use port {pod_port} instead of {service_port} in NetworkPolicy {fields.name(policy)}: policies match the "
+        "pod's port, not the Service's.",
         target=f"NetworkPolicy/{fields.name(policy)}",
     )

@@ -1,6 +1,6 @@
-"""A workload was given a wrong address: a host that no Service has, a port that the Service does not offer.
+"""A workload is configured with a wrong address: an unknown host, or a port that the Service does not expose.
 
-Which side is wrong when they differ: the one that stands alone against the other callers and the container's port.
+If client and Service disagree, the side that also differs from the other clients and the container port is at fault.
 """
 
 from __future__ import annotations
@@ -38,272 +38,314 @@ QUESTION = Question(
     causes={Cause.DEPENDENCY_ADDRESS_WRONG, Cause.GATEWAY_MISROUTED},
     needs=Needs(kinds=(kinds.SERVICE,)),
 )
-_ODD = 92
-_NOT_MISSED = 40
-_CHANGED = 72
-"""A rollout took the right address away, whatever the program says of it."""
-_NAMED_ALIKE = 28
-_AGREED, _MISSING = 2, 20
-_OF_IT = 36
-"""ORDER_EVENTS_URL is the address of the orders' events, which may be anybody's."""
-_SHORT = 3
+_CONFIRMED_CONFIDENCE = 92
+_NO_IMPACT_CONFIDENCE = 40
+_CHANGED_CONFIDENCE = 72
+"""Minimum confidence when a rollout replaced a valid address, regardless of the logs."""
+_SIMILAR_NAME_CONFIDENCE = 28
+_MIN_AGREEING_CLIENTS, _MISSING_SERVICE_PENALTY = 2, 20
+_PARTIAL_NAME_CONFIDENCE = 36
+"""Confidence when the variable names more than a Service: ORDER_EVENTS_URL need not point at orders."""
+_MAX_SHORT_WORD_LENGTH = 3
 
 
 @dataclass(frozen=True, slots=True)
-class _Wrong:
+class _Mismatch:
     problem: str
     confidence: int
-    words: str
+    detail: str
     expected: str
     service: Object | None
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and wrong address."""
+    """Yield a finding per workload and wrong address."""
     if not case.evidence.asked(kinds.SERVICE):
         return
     yield from emptying(case)
     yield from told_elsewhere(case)
     yield from kept_addresses(case)
     for workload in case.workloads:
-        done: set[str] = set()
+        reported: set[str] = set()
         for setting in settings(case, workload):
             key = f"{setting.address.host}:{setting.address.port}"
-            wrong = _wrong(case, workload, setting) if key not in done else None
-            if wrong is not None:
-                done.add(key)
-                yield _finding(case, workload, setting, wrong)
+            mismatch = _check_address(case, workload, setting) if key not in reported else None
+            if mismatch is not None:
+                reported.add(key)
+                yield _build_finding(case, workload, setting, mismatch)
 
 
-def _finding(case: Case, workload: Workload, setting: Setting, wrong: _Wrong) -> Finding:
-    heard = _heard(case, workload, setting)
+def _build_finding(case: Case, workload: Workload, setting: Setting, mismatch: _Mismatch) -> Finding:
+    errors = _list_host_errors(case, workload, setting)
     address = written(setting.address.host, setting.address.port)
     cause = Cause.DEPENDENCY_ADDRESS_WRONG
     facts = {
         "variable": setting.name,
         "address": address,
-        "expected": wrong.expected,
-        "problem": wrong.problem,
-        "protocol": _protocol(case, setting, wrong),
+        "expected": mismatch.expected,
+        "problem": mismatch.problem,
+        "protocol": _infer_protocol(case, setting, mismatch),
     }
-    of_gateway = passes_on(case, workload) and not facts["protocol"] and not _WATCHES.search(setting.name)
-    if of_gateway or (wrong.problem == "Service" and _OF_ROUTES.search(setting.name)):
+    is_route = passes_on(case, workload) and not facts["protocol"] and not _TELEMETRY.search(setting.name)
+    if is_route or (mismatch.problem == "Service" and _ROUTE_VARIABLE.search(setting.name)):
         cause = Cause.GATEWAY_MISROUTED
-        facts = {"route": setting.name, "backend": address, "expected": wrong.expected}
-    if wrong.problem == "Scheme":
+        facts = {"route": setting.name, "backend": address, "expected": mismatch.expected}
+    if mismatch.problem == "Scheme":
         facts["remedy"] = Remedy(
-            f"Write {wrong.expected} in {setting.name} of {workload.short}.", target=workload.short
+            f"Use {mismatch.expected} in {setting.name} of {workload.short}.", target=workload.short
         )
-    evidence = [setting.citation, *(citing.of_log(c.log, c.line) for c in heard[:2])]
-    evidence += [citing.of_object(wrong.service, "spec.ports")] if wrong.service is not None else []
-    waits = (c.name for pod in case.sick_of(workload) for c in pods.containers(pod) if c.init and c.running)
-    init = next((f"init container {name} of " for name in waits if any(c.log.container == name for c in heard)), "")
+    evidence = [setting.citation, *(citing.of_log(c.log, c.line) for c in errors[:2])]
+    evidence += [citing.of_object(mismatch.service, "spec.ports")] if mismatch.service is not None else []
+    running_init = (c.name for pod in case.sick_of(workload) for c in pods.containers(pod) if c.init and c.running)
+    init = next(
+        (f"init container {name} of " for name in running_init if any(c.log.container == name for c in errors)), ""
+    )
     return of_workload(
         cause,
         workload,
         case.sick_of(workload),
-        confidence=wrong.confidence,
-        summary=f"{init}{workload.ref} is configured to call {address}, but {wrong.words}",
+        confidence=mismatch.confidence,
+        summary=f"{init}{workload.ref} is configured to call {address}, but {mismatch.detail}",
         evidence=evidence,
         facts=facts,
-        depends_on=[] if wrong.service is not None else [f"Service/{workload.namespace}/{setting.address.host}"],
+        depends_on=[] if mismatch.service is not None else [f"Service/{workload.namespace}/{setting.address.host}"],
     )
 
 
-def _protocol(case: Case, setting: Setting, wrong: _Wrong) -> str:
-    """Of the Service, or, of what stands before a database, of the port that the caller was given."""
-    known = stores.kind_of_service(case, wrong.service) if wrong.service is not None else ""
-    return known or (stores.kind_at(setting.address.port) if wrong.problem == "Port" else "")
+def _infer_protocol(case: Case, setting: Setting, mismatch: _Mismatch) -> str:
+    """Return the Service's database protocol or, for a proxy, the one implied by the configured port."""
+    protocol = stores.kind_of_service(case, mismatch.service) if mismatch.service is not None else ""
+    return protocol or (stores.kind_at(setting.address.port) if mismatch.problem == "Port" else "")
 
 
-_OF_ROUTES = re.compile(r"(?:^|_)(?:ROUTE|UPSTREAM)S?(?:_|$)", re.IGNORECASE)
-"""Variables of whoever passes requests on."""
+_ROUTE_VARIABLE = re.compile(r"(?:^|_)(?:ROUTE|UPSTREAM)S?(?:_|$)", re.IGNORECASE)
+"""Variable names typical of gateways and proxies."""
 
 
-def _wrong(case: Case, workload: Workload, setting: Setting) -> _Wrong | None:
-    place, host, port = workload.namespace, setting.address.host, setting.address.port
-    service = case.service_at(setting.address, place)
+def _check_address(case: Case, workload: Workload, setting: Setting) -> _Mismatch | None:
+    namespace, host, port = workload.namespace, setting.address.host, setting.address.port
+    service = case.service_at(setting.address, namespace)
     if service is None:
-        return _no_service(case, workload, setting, place) if all_read(case.evidence, kinds.SERVICE, place) else None
-    offered = [] if stores.leads_past(case, service, setting.address) else stores.ports_of(service)
-    if port is not None and offered and port not in offered and not is_ip(host):
-        return _no_port(case, workload, setting, service, offered)
-    if port is not None and (usual := _usual(case, workload, service)) not in (None, port):
-        return _Wrong("Port", _ODD, f"all others call that Service at port {usual}", str(usual), service)
-    return _other_service(case, workload, setting, service, place) or _other_scheme(case, workload, setting, service)
+        return (
+            _check_unknown_host(case, workload, setting, namespace)
+            if all_read(case.evidence, kinds.SERVICE, namespace)
+            else None
+        )
+    exposed = [] if stores.leads_past(case, service, setting.address) else stores.ports_of(service)
+    if port is not None and exposed and port not in exposed and not is_ip(host):
+        return _check_unexposed_port(case, workload, setting, service, exposed)
+    if port is not None and (usual := _find_common_port(case, workload, service)) not in (None, port):
+        return _Mismatch(
+            "Port", _CONFIRMED_CONFIDENCE, f"all other clients call that Service on port {usual}", str(usual), service
+        )
+    return _check_variable_name(case, workload, setting, service, namespace) or _check_scheme(
+        case, workload, setting, service
+    )
 
 
 _SCHEMES = {Protocol.HTTP: "http", Protocol.HTTPS: "https"}
 
 
-def _other_scheme(case: Case, workload: Workload, setting: Setting, service: Object) -> _Wrong | None:
-    """It fails to call a port with TLS without, or the other way round. A sidecar may add TLS on the way."""
-    behind = stores.behind_service(case, service) if setting.scheme in _SCHEMES.values() else None
-    if behind is None or not behind.ready or not _heard(case, workload, setting) or meshed(workload):
+def _check_scheme(case: Case, workload: Workload, setting: Setting, service: Object) -> _Mismatch | None:
+    """Detect http:// used for a TLS port or the reverse. Meshed clients are skipped because a sidecar may add TLS."""
+    backend = stores.behind_service(case, service) if setting.scheme in _SCHEMES.values() else None
+    if backend is None or not backend.ready or not _list_host_errors(case, workload, setting) or meshed(workload):
         return None
-    serves = served(case, service, setting.port, behind.ready[0])
-    scheme = _SCHEMES.get(serves.protocol) if serves is not None and serves.shown else None
-    if serves is None or scheme in (None, setting.scheme):
+    listener = served(case, service, setting.port, backend.ready[0])
+    scheme = _SCHEMES.get(listener.protocol) if listener is not None and listener.shown else None
+    if listener is None or scheme in (None, setting.scheme):
         return None
     address = f"{scheme}://{written(setting.address.host, setting.port)}"
-    words = f"by {setting.scheme}://, and {behind.ref} serves {serves.protocol} there"
-    return _Wrong("Scheme", _ODD, words, address, service)
+    detail = f"it uses {setting.scheme}:// while {backend.ref} serves {listener.protocol} there"
+    return _Mismatch("Scheme", _CONFIRMED_CONFIDENCE, detail, address, service)
 
 
-def _usual(case: Case, workload: Workload, service: Object) -> int | None:
-    """The port of a database at which all others call it, where this workload fails.
+def _find_common_port(case: Case, workload: Workload, service: Object) -> int | None:
+    """Return the database port that all other clients use, if this workload is failing.
 
-    The others are for administration or another protocol, and refuse everybody in their own words.
+    The remaining ports serve administration or other protocols, and their errors are too varied to match.
     """
     if stores.kind_of_service(case, service) not in ("mysql", "postgresql"):
         return None
     others = [(caller.ref, port) for caller, port in ports_given(case, service) if caller is not workload]
     ports = {port for _, port in others}
-    in_trouble = any(case.unwell(p) for p in workload.living) or failing(case, workload) is not None
-    return min(ports) if len(ports) == 1 and len({ref for ref, _ in others}) >= _AGREED and in_trouble else None
+    is_failing = any(case.unwell(p) for p in workload.living) or failing(case, workload) is not None
+    return (
+        min(ports)
+        if len(ports) == 1 and len({ref for ref, _ in others}) >= _MIN_AGREEING_CLIENTS and is_failing
+        else None
+    )
 
 
-def _heard(case: Case, workload: Workload, setting: Setting) -> list[Complaint]:
-    """What the workload says about that host."""
+def _list_host_errors(case: Case, workload: Workload, setting: Setting) -> list[Complaint]:
+    """Return the workload's connection errors for the setting's host."""
     return [
         c for c in case.complaints[workload.ref] if c.address.host.split(".")[0] == setting.address.host.split(".")[0]
     ]
 
 
-def _no_service(case: Case, workload: Workload, setting: Setting, place: str) -> _Wrong | None:
+def _check_unknown_host(case: Case, workload: Workload, setting: Setting, namespace: str) -> _Mismatch | None:
     host = setting.address.host
     labels = host.split(".")
     if is_ip(host) or host in ("localhost", "kubernetes") or not setting.sure:
         return None
-    if not in_cluster(host, place):
-        return _no_namespace(case, workload, setting, place)
-    if (there := _in_other_namespace(case, workload, setting)) is not None:
-        return there
+    if not in_cluster(host, namespace):
+        return _check_namespace(case, workload, setting, namespace)
+    if (mismatch := _check_short_name(case, workload, setting)) is not None:
+        return mismatch
     if any(w.name == labels[0] for w in case.workloads):
-        return None  # the name is right: its Service is what is missing
-    near = nearest(labels[0], [fields.name(s) for s in case.services(place)])
-    heard = _heard(case, workload, setting)
-    before = _before(case, workload, setting, place)
-    if not heard and not near and not before:
-        return None  # an optional dependency that is not installed: nobody misses it
-    silent = any(True for p in workload.living for log in case.logs(p) if log.lines)
-    vague = setting.address.port is None and _VAGUE.search(setting.name) is not None
-    confidence = (90 if near else 78) if heard else (_NAMED_ALIKE if vague else 46) if silent else 66
-    confidence = max(confidence, _CHANGED if before else 0)
-    if (_WATCHES.search(setting.name) or _WATCHES.search(labels[0])) and not any(map(case.unwell, workload.living)):
-        confidence = min(confidence, _NOT_MISSED)
-    if len({w.ref for w, _ in given(case, place).get(labels[0], ()) if w is not workload}) >= _AGREED:
-        confidence -= _MISSING  # so many are not wrong in the same way: it is the Service that is missing
-    tail = f"; it was {before} before the last rollout" if before else f" ({near} would be close)" if near else ""
-    service = case.find(kinds.SERVICE, place, near)
-    return _Wrong("Host", confidence, f"there is no Service {labels[0]}{tail}", near, service)
+        return None  # the name is correct, but its Service is missing
+    closest = nearest(labels[0], [fields.name(s) for s in case.services(namespace)])
+    errors = _list_host_errors(case, workload, setting)
+    previous = _find_previous_service(case, workload, setting, namespace)
+    if not errors and not closest and not previous:
+        return None  # an optional dependency that is not installed
+    has_logs = any(True for p in workload.living for log in case.logs(p) if log.lines)
+    is_ambiguous = setting.address.port is None and _AMBIGUOUS_VARIABLE.search(setting.name) is not None
+    confidence = (
+        (90 if closest else 78) if errors else (_SIMILAR_NAME_CONFIDENCE if is_ambiguous else 46) if has_logs else 66
+    )
+    confidence = max(confidence, _CHANGED_CONFIDENCE if previous else 0)
+    if (_TELEMETRY.search(setting.name) or _TELEMETRY.search(labels[0])) and not any(map(case.unwell, workload.living)):
+        confidence = min(confidence, _NO_IMPACT_CONFIDENCE)
+    if len({w.ref for w, _ in given(case, namespace).get(labels[0], ()) if w is not workload}) >= _MIN_AGREEING_CLIENTS:
+        confidence -= _MISSING_SERVICE_PENALTY  # several clients agree, so the Service is probably missing
+    hint = (
+        f"; it was {previous} before the last rollout"
+        if previous
+        else f" (closest match: {closest})"
+        if closest
+        else ""
+    )
+    service = case.find(kinds.SERVICE, namespace, closest)
+    return _Mismatch("Host", confidence, f"there is no Service {labels[0]}{hint}", closest, service)
 
 
-def _in_other_namespace(case: Case, workload: Workload, setting: Setting) -> _Wrong | None:
-    """A short name that cannot be resolved leads to the caller's own namespace alone, and its Service is in another."""
-    host, place = setting.address.host, workload.namespace
-    lost = any(c.of_name and c.address.host == host for c in _heard(case, workload, setting))
-    found = [s for s in case.evidence.of(kinds.SERVICE) if fields.name(s) == host] if lost else []
-    if len(found) != 1 or fields.namespace(found[0]) == place:
+def _check_short_name(case: Case, workload: Workload, setting: Setting) -> _Mismatch | None:
+    """Detect a short name that fails to resolve because its Service is in another namespace."""
+    host, namespace = setting.address.host, workload.namespace
+    unresolved = any(c.of_name and c.address.host == host for c in _list_host_errors(case, workload, setting))
+    matches = [s for s in case.evidence.of(kinds.SERVICE) if fields.name(s) == host] if unresolved else []
+    if len(matches) != 1 or fields.namespace(matches[0]) == namespace:
         return None
-    there = fields.namespace(found[0])
-    words_ = f"that Service is in namespace {there}, and a short name leads to the caller's own ({place})"
-    return _Wrong("Host", _ODD, words_, f"{host}.{there}", found[0])
+    service_namespace = fields.namespace(matches[0])
+    detail = (
+        f"that Service is in namespace {service_namespace}, and a short name resolves only in the client's "
+        f"({namespace})"
+    )
+    return _Mismatch("Host", _CONFIRMED_CONFIDENCE, detail, f"{host}.{service_namespace}", matches[0])
 
 
-def _before(case: Case, workload: Workload, setting: Setting, place: str) -> str:
-    """The Service whose address the variable held in the revision before the newest one."""
+def _find_previous_service(case: Case, workload: Workload, setting: Setting, namespace: str) -> str:
+    """Return the Service that the variable pointed to in the previous revision, or an empty string."""
     for revision in workload.revisions[1:2]:
         for container in containers_of(revision.template):
             for variable in fields.items(container, "env"):
-                held = fields.text(variable, "value") if fields.text(variable, "name") == setting.name else ""
-                found = next((s for a in in_value(held) if (s := case.service_at(a, place)) is not None), None)
-                if found is not None:
-                    return fields.name(found)
+                value = fields.text(variable, "value") if fields.text(variable, "name") == setting.name else ""
+                service = next((s for a in in_value(value) if (s := case.service_at(a, namespace)) is not None), None)
+                if service is not None:
+                    return fields.name(service)
     return ""
 
 
-_WATCHES = re.compile(
+_TELEMETRY = re.compile(
     r"(?:^|[_.-])(?:otel|otlp|open-?telemetry|telemetry|jaeger|zipkin|tempo|statsd|telegraf|dd|datadog|sentry|new_?relic"
     r"|apm|fluentd?|fluent-?bit|loki|push-?gateway|tracing|traces)(?:[_.-]|$)",
     re.IGNORECASE,
 )
-"""Who takes traces, metrics and logs: a service does its work without."""
+"""Collectors of traces, metrics and logs, which an application can run without."""
 
 
-def _no_namespace(case: Case, workload: Workload, setting: Setting, place: str) -> _Wrong | None:
-    """The address has a namespace in which no such Service is to be found, and the workload's own has one."""
+def _check_namespace(case: Case, workload: Workload, setting: Setting, namespace: str) -> _Mismatch | None:
+    """Detect an address with the wrong namespace for a Service that exists in the workload's own."""
     labels = setting.address.host.split(".")
-    here = case.find(kinds.SERVICE, place, labels[0])
-    lost = [c for c in _heard(case, workload, setting) if c.of_name and c.address.host == setting.address.host]
-    if here is None or not lost or is_outside(case, setting.address.host):
+    local_service = case.find(kinds.SERVICE, namespace, labels[0])
+    lookup_errors = [
+        c for c in _list_host_errors(case, workload, setting) if c.of_name and c.address.host == setting.address.host
+    ]
+    if local_service is None or not lookup_errors or is_outside(case, setting.address.host):
         return None
-    words_ = f"namespace {labels[1]} has no such Service, and {place} has one"
-    return _Wrong("Host", 90, words_, f"{labels[0]}.{place}", here)
+    detail = f"namespace {labels[1]} has no such Service, and {namespace} has one"
+    return _Mismatch("Host", 90, detail, f"{labels[0]}.{namespace}", local_service)
 
 
-_VAGUE = re.compile(r"(?:^|[_.-])(?:SERVERS?|NODES?|SERVICE|UPSTREAM|BACKEND|TARGET)$", re.IGNORECASE)
-"""Variables of such names hold a kind of thing as often as an address: STORE_BACKEND=s3, DLQ_TARGET=orders-dlq."""
+_AMBIGUOUS_VARIABLE = re.compile(r"(?:^|[_.-])(?:SERVERS?|NODES?|SERVICE|UPSTREAM|BACKEND|TARGET)$", re.IGNORECASE)
+"""Variable names that hold a type as often as an address: STORE_BACKEND=s3, DLQ_TARGET=orders-dlq."""
 
 
-def _no_port(case: Case, workload: Workload, setting: Setting, service: Object, offered: list[int]) -> _Wrong | None:
+def _check_unexposed_port(
+    case: Case, workload: Workload, setting: Setting, service: Object, exposed: list[int]
+) -> _Mismatch | None:
     port = setting.address.port
-    served = {
+    container_ports = {
         n
         for pod in case.topology.pods_of(service)
         for c in pods.containers(pod)
         for p in fields.items(c.spec, "ports")
         if (n := fields.integer(p, "containerPort")) is not None
     }
-    others = [port for caller, port in ports_given(case, service) if caller is not workload]
-    against = sum(p in offered for p in others)
-    along = sum(p == port for p in others)
-    alone = along > against or (port in served and not served & set(offered) and not against)
-    if alone or (workload, port) in left_at_port(case, service):
-        return None  # the Service stands alone: that is another cause
-    heard = _heard(case, workload, setting) or _by_port(case, workload, service, port)
-    confidence = 78 + (10 if heard else 0) + (4 if against else 0)
-    right_beside = any(caller is workload and p in offered for caller, p in ports_given(case, service))
-    if not heard and right_beside:
-        confidence = 46  # another thing of the same program, that nobody misses: metrics, management, TLS
-    ports = ", ".join(str(n) for n in offered[:4])
-    return _Wrong("Port", confidence, f"that Service offers {ports}", str(offered[0]), service)
+    other_ports = [port for caller, port in ports_given(case, service) if caller is not workload]
+    disagreeing = sum(p in exposed for p in other_ports)
+    agreeing = sum(p == port for p in other_ports)
+    service_at_fault = agreeing > disagreeing or (
+        port in container_ports and not container_ports & set(exposed) and not disagreeing
+    )
+    if service_at_fault or (workload, port) in left_at_port(case, service):
+        return None  # reported as a wrong Service port instead
+    errors = _list_host_errors(case, workload, setting) or _list_port_errors(case, workload, service, port)
+    confidence = 78 + (10 if errors else 0) + (4 if disagreeing else 0)
+    also_uses_valid_port = any(caller is workload and p in exposed for caller, p in ports_given(case, service))
+    if not errors and also_uses_valid_port:
+        confidence = 46  # probably an unused secondary port: metrics, management or TLS
+    ports = ", ".join(str(n) for n in exposed[:4])
+    return _Mismatch("Port", confidence, f"that Service exposes {ports}", str(exposed[0]), service)
 
 
-def _by_port(case: Case, workload: Workload, service: Object, port: int | None) -> list[Complaint]:
-    said = (c for c in case.complaints[workload.ref] if c.address.port == port)
-    return [c for c in said if case.service_at(c.address, workload.namespace) is service]
+def _list_port_errors(case: Case, workload: Workload, service: Object, port: int | None) -> list[Complaint]:
+    errors = (c for c in case.complaints[workload.ref] if c.address.port == port)
+    return [c for c in errors if case.service_at(c.address, workload.namespace) is service]
 
 
-def _other_service(case: Case, workload: Workload, setting: Setting, service: Object, place: str) -> _Wrong | None:
-    """The variable is named after one Service and holds the address of another one."""
-    said = words(setting.name)
-    wanted = stores.not_of(case, workload, place, meant(case, place, said))
-    known = services(case, place)
+def _check_variable_name(
+    case: Case, workload: Workload, setting: Setting, service: Object, namespace: str
+) -> _Mismatch | None:
+    """Detect a variable that is named after one Service but holds the address of another."""
+    variable_words = words(setting.name)
+    expected = stores.not_of(case, workload, namespace, meant(case, namespace, variable_words))
+    candidates = services(case, namespace)
     if stores.is_said(setting.name) or stores.kind_of_service(case, service):
-        # ORDERS_DB_HOST is the database of orders, and not orders.
-        wanted = [name for name in wanted if stores.is_said(name) or stores.kind_of_service(case, known[name][0])]
-    own = services(case, fields.namespace(service))[fields.name(service)][1]
-    behind = stores.behind_service(case, service)
-    if not setting.sure or (behind is not None and passes_on(case, behind)):
-        return None  # a name of something else, or the way to it through a gateway
-    if not wanted or fields.name(service) in wanted or own & said or _is_within(own, setting.name):
+        # ORDERS_DB_HOST refers to the orders database, not the orders service.
+        expected = [
+            name for name in expected if stores.is_said(name) or stores.kind_of_service(case, candidates[name][0])
+        ]
+    service_words = services(case, fields.namespace(service))[fields.name(service)][1]
+    backend = stores.behind_service(case, service)
+    if not setting.sure or (backend is not None and passes_on(case, backend)):
+        return None  # not certainly an address, or routed through a gateway
+    if (
+        not expected
+        or fields.name(service) in expected
+        or service_words & variable_words
+        or _contains_service_name(service_words, setting.name)
+    ):
         return None
-    text = f"{setting.name} is meant for Service {wanted[0]}"
+    text = f"{setting.name} is meant for Service {expected[0]}"
     confidence = 80 if passes_on(case, workload) else 76
-    if words(setting.name) - known[wanted[0]][1] - _shared(case, workload):
-        confidence = _OF_IT
-    return _Wrong("Service", confidence, text, wanted[0], service)
+    if words(setting.name) - candidates[expected[0]][1] - _collect_generic_words(case, workload):
+        confidence = _PARTIAL_NAME_CONFIDENCE
+    return _Mismatch("Service", confidence, text, expected[0], service)
 
 
-def _shared(case: Case, workload: Workload) -> frozenset[str]:
-    """Words that do not tell Services apart: those of addresses, of the caller, and of variables for several."""
+def _collect_generic_words(case: Case, workload: Workload) -> frozenset[str]:
+    """Return words that identify no Service: address terms, the client's name and words used for several hosts."""
     counted = hosts_by_word(case, workload.namespace)
     return OF_ADDRESSES | words(workload.name) | {w for w, hosts in counted.items() if len(hosts) > 1}
 
 
-def _is_within(own: frozenset[str], name: str) -> bool:
-    """Names run together as well: SCHEMAREGISTRY_URL is that of schema-registry, basketUrl that of basket."""
+def _contains_service_name(service_words: frozenset[str], name: str) -> bool:
+    """Return True if the variable name embeds the Service name, as in SCHEMAREGISTRY_URL or basketUrl."""
     parts = re.split(r"[^a-z0-9]+", name.lower())
-    together = {one + other for one in own for other in own if one != other}
-    return bool(together & {*parts}) or any(len(w) > _SHORT and w in part for w in own for part in parts)
+    joined = {first + second for first in service_words for second in service_words if first != second}
+    return bool(joined & {*parts}) or any(
+        len(w) > _MAX_SHORT_WORD_LENGTH and w in part for w in service_words for part in parts
+    )

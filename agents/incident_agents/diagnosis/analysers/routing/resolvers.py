@@ -1,6 +1,6 @@
-"""The cluster's DNS forwards to name servers that know different names: each answer depends on who is asked.
+"""The cluster DNS forwards to both private and public nameservers, so private names resolve intermittently.
 
-https://coredns.io/plugins/forward/: all are taken for equal, and one is picked at random.
+CoreDNS picks an upstream at random: https://coredns.io/plugins/forward/
 """
 
 from __future__ import annotations
@@ -23,49 +23,50 @@ from incident_commander.evidence.evidence import Log
 from incident_commander.evidence.logs.transcript import LATELY
 
 _FORWARD = re.compile(r"^forward \. (?P<to>.+)", re.MULTILINE)
-_SURE = 86
+_CONFIDENCE = 86
 
 
 def unequal(case: Case) -> Iterator[Finding]:
-    """At most one finding: a name outside of the cluster cannot be resolved, and only some of them know it."""
+    """Yield one finding if an external name fails to resolve and CoreDNS mixes private and public upstreams."""
     config = case.find(kinds.CONFIG_MAP, "kube-system", "coredns")
-    found = _FORWARD.search(fields.strings(config, "data").get("Corefile", ""))
-    servers = [one for one in found["to"].split() if is_ip(one)] if found is not None else []
-    own = [one for one in servers if ip_address(one).is_private]
-    others = [one for one in servers if one not in own]
-    lost = _lost(case) if own and others else None
-    if config is None or lost is None:
+    forward = _FORWARD.search(fields.strings(config, "data").get("Corefile", ""))
+    servers = [server for server in forward["to"].split() if is_ip(server)] if forward is not None else []
+    private = [server for server in servers if ip_address(server).is_private]
+    public = [server for server in servers if server not in private]
+    unresolved = _find_unresolved_host(case) if private and public else None
+    if config is None or unresolved is None:
         return
-    host, log, line = lost
+    host, log, line = unresolved
     zone = host.partition(".")[2]
     yield of_object(
         Cause.DNS_RESOLUTION_FAILURE,
         config,
-        confidence=_SURE,
-        summary=f"the cluster's DNS forwards to {', '.join(servers)} in turn, and {', '.join(others)}, a public one, "
-        f"does not know {host}: it is found now and then",
+        confidence=_CONFIDENCE,
+        summary=(
+            f"the cluster DNS forwards to any of {', '.join(servers)}, and the public resolver {', '.join(public)} "
+            f"cannot resolve {host}: lookups fail intermittently"
+        ),
         evidence=[citing.of_object(config, "data.Corefile"), citing.of_log(log, line)],
         facts={
             "host": host,
             "remedy": Remedy(
-                f"Have names of {zone} asked of {own[0]} alone, by a block of their own in "
-                f"ConfigMap coredns ({zone}:53 {{ forward . {own[0]} }}), or take "
-                f"{others[0]} out.",
+                f"Forward {zone} only to {private[0]} with a separate server block in ConfigMap coredns ({zone}:53 "
+                f"{{ forward . {private[0]} }}), or remove {public[0]}.",
                 target="ConfigMap/coredns",
             ),
-            "avoid": "a restart of CoreDNS, or of who asks",
+            "avoid": "restarting CoreDNS or its clients",
         },
     )
 
 
-def _lost(case: Case) -> tuple[str, Log, str] | None:
-    """A host outside of the cluster that somebody cannot resolve now, and who says so."""
+def _find_unresolved_host(case: Case) -> tuple[str, Log, str] | None:
+    """Return an external host that a workload recently failed to resolve, with the log and line."""
     unresolved = external_hosts.PHRASES[Failing.UNRESOLVED]
     for workload in (w for w in case.workloads if w is not cluster_dns(case)):
-        for listened in case.listen_to(workload):
-            for remark in listened.heard(unresolved) if listened.possible(unresolved).texts else ():
-                hosts = external_hosts.called(remark.line) if listened.recency(remark.last) >= LATELY else ()
+        for indexed_log in case.listen_to(workload):
+            for line_group in indexed_log.heard(unresolved) if indexed_log.possible(unresolved).texts else ():
+                hosts = external_hosts.called(line_group.line) if indexed_log.recency(line_group.last) >= LATELY else ()
                 host = next((host for host in hosts if external_hosts.is_outside(case, host)), "")
                 if host:
-                    return host, listened.log, remark.line
+                    return host, indexed_log.log, line_group.line
     return None

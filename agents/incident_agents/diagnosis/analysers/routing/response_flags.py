@@ -1,4 +1,4 @@
-"""Envoy notes in two or three letters why a request failed: gateways and sidecars of most meshes do.
+"""Request failures explained by Envoy's response flags, which most mesh gateways and sidecars log.
 
 https://www.envoyproxy.io/docs/envoy/latest/configuration/observability/access_log/usage#response-flags
 """
@@ -24,10 +24,10 @@ from incident_commander.evidence.logs.transcript import NOW
 
 @dataclass(frozen=True, slots=True)
 class _Flag:
-    """``words`` go on after the name of whom the proxy asks."""
+    """The meaning of a response flag. ``problem`` follows the upstream's name in the summary."""
 
     cause: Cause
-    words: str
+    problem: str
     remedy: str
 
 
@@ -35,127 +35,131 @@ _DOWN, _SLOW, _MISROUTED = Cause.DEPENDENCY_DOWN, Cause.DEPENDENCY_SLOW, Cause.G
 _FLAGS = {
     "UH": _Flag(
         _DOWN,
-        "has no pod that the proxy takes for healthy",
-        "See that pods of {to} are ready and have the labels of its subsets; if so, outlierDetection in its "
-        "DestinationRule has shut them out: loosen it.",
+        "has no pod that the proxy considers healthy",
+        "Check that the pods of {to} are ready and have the labels of its subsets. If so, outlierDetection in its "
+        "DestinationRule has ejected them: relax it.",
     ),
     "UF": _Flag(
         _DOWN,
-        "cannot be connected to",
-        "See that {to} listens at that port on all addresses, and that both sides agree on TLS: tls.mode in its "
-        "DestinationRule, and its PeerAuthentication.",
+        "does not accept connections",
+        "Check that {to} listens on that port on all interfaces, and that tls.mode in its DestinationRule matches "
+        "its PeerAuthentication.",
     ),
     "UO": _Flag(
         _SLOW,
-        "gets more requests at a time than its connection pool allows",
+        "receives more concurrent requests than its connection pool allows",
         "Raise connectionPool in the DestinationRule of {to} (http1MaxPendingRequests, maxConnections), or give it "
         "more replicas.",
     ),
     "NR": _Flag(
         _MISROUTED,
-        "is on no route that fits the request",
-        "Let hosts, gateways and matches of the VirtualService or HTTPRoute for {to} fit what is asked for: istioctl "
-        "analyze -A",
+        "has no route that matches the request",
+        "Make the hosts, gateways and matches of the VirtualService or HTTPRoute for {to} match the request: "
+        "istioctl analyze -A",
     ),
     "NC": _Flag(
         _MISROUTED,
-        "is a destination that the proxy does not know",
-        "Correct host or subset in the route to {to}: a DestinationRule must define that subset.",
+        "is not a known upstream cluster",
+        "Correct the host or subset in the route to {to}: a DestinationRule must define that subset.",
     ),
     "URX": _Flag(
         _DOWN,
-        "fails again at each retry",
-        "See what {to} answers itself; more retries only add load.",
+        "fails on every retry",
+        "Check which errors {to} returns; more retries only add load.",
     ),
     "UT": _Flag(
         _SLOW,
         "takes longer than the route's timeout",
-        "See why {to} is slow; if it needs that long, raise timeout in its VirtualService or HTTPRoute.",
+        "Check why {to} is slow; if it needs that long, raise timeout in its VirtualService or HTTPRoute.",
     ),
     "UC": _Flag(
         _DOWN,
-        "closes connections while they are used",
-        "Let {to} keep idle connections longer than the proxy does (keep-alive time of its server, idleTimeout in its "
-        "DestinationRule), and see that it does not end.",
+        "closes connections that are in use",
+        "Set the keep-alive timeout of {to} above the proxy's (idleTimeout in its DestinationRule), and check that "
+        "its pods are not restarting.",
     ),
-    "UR": _Flag(_DOWN, "resets requests", "See why {to} resets them: limits of its server, or a crash."),
+    "UR": _Flag(_DOWN, "resets requests", "Check why {to} resets requests: a server limit or a crash."),
     "UPE": _Flag(
         _DOWN,
-        "speaks another protocol than the proxy",
-        "Say the protocol of its port: appProtocol, or its name (http-web, grpc-api, tcp-db), in the Service of {to}.",
+        "responds in an unexpected protocol",
+        "Declare the protocol in the Service of {to}, with appProtocol or a port name (http-web, grpc-api, tcp-db).",
     ),
     "DPE": _Flag(
         _DOWN,
-        "is asked in another protocol than the proxy expects",
-        "Say the protocol of its port: appProtocol, or its name (http-web, grpc-api, tcp-db), in the Service of {to}.",
+        "receives requests in an unexpected protocol",
+        "Declare the protocol in the Service of {to}, with appProtocol or a port name (http-web, grpc-api, tcp-db).",
     ),
     "UAEX": _Flag(
         _DOWN,
-        "is behind an external authorisation that refuses or does not answer",
-        "Look at the authorisation service that the proxy asks before {to} (ext_authz, action CUSTOM).",
+        "is behind an external authorization service that denies requests or does not respond",
+        "Check the authorization service that the proxy calls for {to} (ext_authz, action CUSTOM).",
     ),
     "RL": _Flag(
-        _SLOW, "gets more requests than a rate limit allows", "Raise the rate limit before {to}, if it is needed."
+        _SLOW,
+        "gets more requests than a rate limit allows",
+        "Raise the rate limit for {to} if the traffic is legitimate.",
     ),
     "SI": _Flag(
         _SLOW,
-        "is silent for longer than the proxy keeps a stream",
-        "Raise the idle timeout of streams before {to} (five minutes), or send something in between.",
+        "is idle for longer than the proxy's stream idle timeout",
+        "Raise the stream idle timeout for {to} (five minutes by default), or send keep-alive data.",
     ),
     "DF": _Flag(_DOWN, "has a name that the proxy cannot resolve", "Correct the host of the ServiceEntry for {to}."),
 }
-"""``DC`` is missing on purpose: the client went away, as people do."""
-_NOTED = re.compile(
+"""``DC`` is omitted deliberately: client disconnects are normal."""
+_RESPONSE_FLAGS = re.compile(
     r'HTTP/[\d.]+" \d{3} (?P<plain>[A-Z]{2,6}(?:,[A-Z]{2,6})*) |"response_flags": ?"(?P<field>[A-Z,]{2,30})"'
 )
 _CLUSTER = re.compile(r"outbound\|(?P<port>\d+)\|(?P<subset>[^|\s]*)\|(?P<host>[\w.-]+)")
-_OFTEN, _SHARE = 10, 0.1
-_TOLD = 58
-"""It says that something is wrong with whom it asks, and others may know what."""
+_MIN_ERRORS, _MIN_ERROR_RATIO = 10, 0.1
+_CONFIDENCE = 58
+"""Moderate, because a flag only points to the upstream. Other analysers may find the cause."""
 
 
 def noted(case: Case) -> Iterator[Finding]:
-    """One finding for each proxy and whom it asks in vain, by the note that it makes most."""
+    """Yield a finding per proxy for its most frequent response flag and upstream."""
     for workload in case.workloads:
         counts: Counter[tuple[str, str]] = Counter()
         last: dict[tuple[str, str], tuple[Log, str]] = {}
         lines = 0
-        for listened in case.listen_to(workload):
-            for remark in listened.holding(_PIECES):
-                noted = _NOTED.search(remark.line)
-                flags = (noted["plain"] or noted["field"] or "").split(",") if noted is not None else []
+        for indexed_log in case.listen_to(workload):
+            for line_group in indexed_log.holding(_FLAG_KEYWORDS):
+                match = _RESPONSE_FLAGS.search(line_group.line)
+                flags = (match["plain"] or match["field"] or "").split(",") if match is not None else []
                 flag = next((name for name in _FLAGS if name in flags), "")
-                if flag and listened.recency(remark.last) >= NOW:
-                    cluster = _CLUSTER.search(remark.line)
+                if flag and indexed_log.recency(line_group.last) >= NOW:
+                    cluster = _CLUSTER.search(line_group.line)
                     key = flag, cluster["host"] if cluster is not None else ""
-                    counts[key] += remark.count
-                    last[key] = listened.log, remark.line
-            lines += len(listened.log.lines)
+                    counts[key] += line_group.count
+                    last[key] = indexed_log.log, line_group.line
+            lines += len(indexed_log.log.lines)
         for (flag, host), count in counts.most_common(1):
-            if count >= _OFTEN and count >= _SHARE * lines:
-                yield _finding(case, workload, _FLAGS[flag], flag, host, last[flag, host])
+            if count >= _MIN_ERRORS and count >= _MIN_ERROR_RATIO * lines:
+                yield _build_finding(case, workload, _FLAGS[flag], flag, host, last[flag, host])
 
 
-_PIECES = ('"response_flags"', *(f" {flag.lower()}{end}" for flag in _FLAGS for end in (" ", ",")))
+_FLAG_KEYWORDS = ('"response_flags"', *(f" {flag.lower()}{end}" for flag in _FLAGS for end in (" ", ",")))
 
 
-def _finding(case: Case, proxy: Workload, told: _Flag, flag: str, host: str, quote: tuple[Log, str]) -> Finding:
+def _build_finding(
+    case: Case, proxy: Workload, meaning: _Flag, flag: str, host: str, quote: tuple[Log, str]
+) -> Finding:
     service = case.service_at(Address(host, None), proxy.namespace) if host else None
-    behind = behind_service(case, service)
-    name = fields.name(service) if service is not None else host or "whom it asks"
+    backend = behind_service(case, service)
+    name = fields.name(service) if service is not None else host or "the upstream"
     facts = {
         "dependency": name,
         "dependent": proxy.short,
         "route": name,
-        "remedy": told.remedy.format(to=name),
+        "remedy": meaning.remedy.format(to=name),
     }
     return of_workload(
-        told.cause,
-        behind or proxy,
-        confidence=_TOLD,
-        summary=f"{name} {told.words}, notes {proxy.ref} ({flag})",
+        meaning.cause,
+        backend or proxy,
+        confidence=_CONFIDENCE,
+        summary=f"{name} {meaning.problem}, according to {proxy.ref} ({flag})",
         evidence=[citing.of_log(*quote)],
-        facts={fact: value for fact, value in facts.items() if fact in KNOWN[told.cause]},
+        facts={fact: value for fact, value in facts.items() if fact in KNOWN[meaning.cause]},
         about=[proxy],
-        depends_on=[service, behind] if behind is not None and behind is not proxy else (),
+        depends_on=[service, backend] if backend is not None and backend is not proxy else (),
     )

@@ -1,4 +1,4 @@
-"""Ingresses that contradict themselves or each other: paths that are rewritten with parts they lack, or given twice.
+"""Inconsistent Ingresses: a rewrite that uses a missing capture group, or a path that is defined twice.
 
 https://kubernetes.github.io/ingress-nginx/examples/rewrite/
 """
@@ -19,70 +19,73 @@ from incident_commander.evidence.authors import last_edit
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
-_TARGET, _CANARY = "nginx.ingress.kubernetes.io/rewrite-target", "nginx.ingress.kubernetes.io/canary"
-_PART = re.compile(r"\$(\d)")
-_NEW = timedelta(days=3)
-_FELT, _OLD = 78, 42
-"""Lately made; what has been so for long, people live with."""
+_REWRITE_TARGET, _CANARY = "nginx.ingress.kubernetes.io/rewrite-target", "nginx.ingress.kubernetes.io/canary"
+_GROUP_REFERENCE = re.compile(r"\$(\d)")
+_MAX_RECENT_AGE = timedelta(days=3)
+_RECENT_CONFIDENCE, _OLD_CONFIDENCE = 78, 42
+"""Confidence for a recently changed Ingress, and for an old one that is evidently tolerated."""
 
 
 def contradictory(case: Case) -> Iterator[Finding]:
-    """One finding for each Ingress."""
-    taken: dict[tuple[str, str, str], tuple[Object, str]] = {}
+    """Yield a finding per invalid rewrite or duplicate path."""
+    first_claims: dict[tuple[str, str, str], tuple[Object, str]] = {}
     for ingress in sorted(
-        case.evidence.of(kinds.INGRESS), key=lambda one: fields.text(one, "metadata", "creationTimestamp")
+        case.evidence.of(kinds.INGRESS), key=lambda obj: fields.text(obj, "metadata", "creationTimestamp")
     ):
-        marks = fields.strings(ingress, "metadata", "annotations")
-        parts = {int(part) for part in _PART.findall(marks.get(_TARGET, ""))}
+        annotation_map = fields.strings(ingress, "metadata", "annotations")
+        groups = {int(group) for group in _GROUP_REFERENCE.findall(annotation_map.get(_REWRITE_TARGET, ""))}
         for n, rule in enumerate(fields.items(ingress, "spec", "rules")):
             for m, path in enumerate(fields.items(rule, "http", "paths")):
-                written, host = fields.text(path, "path"), fields.text(rule, "host")
-                where = f"spec.rules[{n}].http.paths[{m}]"
-                if parts and max(parts) > written.count("("):
-                    yield _rewritten(case, ingress, where, written, max(parts))
+                url_path, host = fields.text(path, "path"), fields.text(rule, "host")
+                field_path = f"spec.rules[{n}].http.paths[{m}]"
+                if groups and max(groups) > url_path.count("("):
+                    yield _report_missing_group(case, ingress, field_path, url_path, max(groups))
                     break
-                to = fields.text(path, "backend", "service", "name")
-                place = fields.text(ingress, "spec", "ingressClassName"), host, written
-                other = taken.setdefault(place, (ingress, to))
-                if other[0] is not ingress and other[1] != to and marks.get(_CANARY) != "true" and host:
-                    yield _twice(case, ingress, where, host + written, other[0])
+                service = fields.text(path, "backend", "service", "name")
+                key = fields.text(ingress, "spec", "ingressClassName"), host, url_path
+                other = first_claims.setdefault(key, (ingress, service))
+                if other[0] is not ingress and other[1] != service and annotation_map.get(_CANARY) != "true" and host:
+                    yield _report_duplicate_path(case, ingress, field_path, host + url_path, other[0])
 
 
-def _sure(case: Case, ingress: Object) -> int:
+def _rate_confidence(case: Case, ingress: Object) -> int:
     edit = last_edit(ingress)
     latest = edit.at if edit is not None else fields.created(ingress)
-    return _FELT if latest is None or case.now - latest <= _NEW else _OLD
+    return _RECENT_CONFIDENCE if latest is None or case.now - latest <= _MAX_RECENT_AGE else _OLD_CONFIDENCE
 
 
-def _rewritten(case: Case, ingress: Object, where: str, written: str, part: int) -> Finding:
+def _report_missing_group(case: Case, ingress: Object, field_path: str, url_path: str, group: int) -> Finding:
     name = fields.name(ingress)
     return of_object(
         Cause.GATEWAY_MISROUTED,
         ingress,
-        confidence=_sure(case, ingress),
-        summary=f"Ingress {name} rewrites {written} with ${part}, which the path does not have: every request "
-        "arrives as /",
-        evidence=(citing.of_object(ingress, where), citing.of_object(ingress, "metadata.annotations")),
+        confidence=_rate_confidence(case, ingress),
+        summary=(
+            f"Ingress {name} rewrites {url_path} with ${group}, but the path has no such capture group: every "
+            "request arrives as /"
+        ),
+        evidence=(citing.of_object(ingress, field_path), citing.of_object(ingress, "metadata.annotations")),
         facts={
-            "route": written,
+            "route": url_path,
             "remedy": Remedy(
-                f"Write the path of Ingress {name} with its parts, as "
-                f"{written.rstrip('/')}(/|$)(.*) for /$2, with pathType "
-                "ImplementationSpecific; or take rewrite-target away.",
+                f"Add capture groups to the path of Ingress {name}, such as {url_path.rstrip('/')}(/|$)(.*) for /$2, "
+                "with pathType ImplementationSpecific. Or remove rewrite-target.",
                 target=f"Ingress/{name}",
             ),
         },
     )
 
 
-def _twice(case: Case, ingress: Object, where: str, what: str, older: Object) -> Finding:
+def _report_duplicate_path(case: Case, ingress: Object, field_path: str, url: str, older: Object) -> Finding:
     name = fields.name(ingress)
     return of_object(
         Cause.GATEWAY_MISROUTED,
         ingress,
-        confidence=_sure(case, ingress),
-        summary=f"{what} stands in Ingress {name} and in the older {reference(older)}, with another Service: the "
-        "older one counts",
-        evidence=(citing.of_object(ingress, where), citing.of_object(older, "spec.rules")),
-        facts={"route": what, "remedy": f"Take {what} out of one of the two: Ingress {name}, or {reference(older)}."},
+        confidence=_rate_confidence(case, ingress),
+        summary=(
+            f"Ingress {name} and the older {reference(older)} route {url} to different Services: the older one takes "
+            "precedence"
+        ),
+        evidence=(citing.of_object(ingress, field_path), citing.of_object(older, "spec.rules")),
+        facts={"route": url, "remedy": f"Remove {url} from either Ingress {name} or {reference(older)}."},
     )

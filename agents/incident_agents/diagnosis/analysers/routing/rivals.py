@@ -1,4 +1,4 @@
-"""A dependency that is well stops answering one caller right after another caller was released, or a Job began."""
+"""A healthy dependency stops responding to one client just after another client's rollout or a Job's start."""
 
 from __future__ import annotations
 
@@ -18,96 +18,106 @@ from incident_commander.evidence.addresses import Complaint
 from incident_commander.evidence.logs.gist import gist
 
 QUESTION = Question(
-    topic="rival callers",
+    topic="competing clients",
     causes={Cause.DEPENDENCY_SLOW, Cause.DATABASE_CONNECTIONS_EXHAUSTED},
     needs=Needs(events=True),
 )
 
-_SOON = timedelta(minutes=10)
-_SAID, _UNHEARD = 72, 62
-"""With the words of who waits, and without any log of his."""
-_BEGUN = 70
-"""A little less than that he does not answer for a reason of his own."""
+_MAX_ONSET_DELAY = timedelta(minutes=10)
+_LOGGED_CONFIDENCE, _NO_LOGS_CONFIDENCE = 72, 62
+"""Confidence with and without logged errors from the waiting client."""
+_JOB_CONFIDENCE = 70
+"""Slightly below the confidence that the unready workload has a fault of its own."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that is not ready, where one rival alone was released right before that."""
+    """Yield a finding per workload that became unready just after the rollout of exactly one competing client."""
     for workload in case.workloads:
         since = unready_since(case, workload)
         if since is None or workload.recent_rollout:
             continue
-        found = [pair for store in _well(case, workload) for pair in _rivals(case, workload, store, since)]
-        if len(found) == 1:
-            yield _finding(case, workload, *found[0])
-        elif not found and not case.evidence.logs:
-            yield from _of_jobs(case, workload, since)
+        rollouts = [
+            rollout
+            for dependency in _list_healthy_dependencies(case, workload)
+            for rollout in _find_competing_rollouts(case, workload, dependency, since)
+        ]
+        if len(rollouts) == 1:
+            yield _build_finding(case, workload, *rollouts[0])
+        elif not rollouts and not case.evidence.logs:
+            yield from _find_competing_jobs(case, workload, since)
 
 
-def _of_jobs(case: Case, workload: Workload, since: datetime) -> Iterator[Finding]:
-    """Where logs are read, they tell whether it is so: ``nightly_users``."""
-    for store in _well(case, workload):
-        for job in (w for w in case.workloads if w.kind == "Job" and w.living and store.ref in calls(case)[w.ref]):
-            began = fields.moment(job.object, "status", "startTime")
-            if began is not None and timedelta(0) <= since - began <= _SOON:
+def _find_competing_jobs(case: Case, workload: Workload, since: datetime) -> Iterator[Finding]:
+    """Yield findings for Jobs that started just before the failure. With logs, ``nightly_users`` decides instead."""
+    for dependency in _list_healthy_dependencies(case, workload):
+        for job in (w for w in case.workloads if w.kind == "Job" and w.living and dependency.ref in calls(case)[w.ref]):
+            started_at = fields.moment(job.object, "status", "startTime")
+            if started_at is not None and timedelta(0) <= since - started_at <= _MAX_ONSET_DELAY:
                 finding = of_object(
                     Cause.DATABASE_CONNECTIONS_EXHAUSTED,
                     job.object,
-                    confidence=_BEGUN,
-                    summary=f"{workload.ref} is not ready since {job.short} began, which calls {store.name} too, and "
-                    "may take all of its connections",
+                    confidence=_JOB_CONFIDENCE,
+                    summary=(
+                        f"{workload.ref} has been unready since the start of {job.short}, which also calls "
+                        f"{dependency.name} and may use all of its connections"
+                    ),
                     evidence=[citing.of_object(job.object, "status.startTime")],
-                    facts={"dependency": store.name, "dependent": workload.short},
+                    facts={"dependency": dependency.name, "dependent": workload.short},
                     about=[workload],
                 )
                 yield replace(finding, coincides=True)
 
 
-def _well(case: Case, workload: Workload) -> Iterator[Workload]:
-    """What it calls, complains of if it says anything at all, and is neither sick nor new."""
-    silent = not any(log.lines for pod in workload.living for log in case.logs(pod))
+def _list_healthy_dependencies(case: Case, workload: Workload) -> Iterator[Workload]:
+    """Yield healthy dependencies without a recent rollout. If the workload has logs, its errors must name them."""
+    has_no_logs = not any(log.lines for pod in workload.living for log in case.logs(pod))
     for ref in sorted(calls(case).get(workload.ref, ())):
-        called = case.by_ref.get(ref)
-        if called is None or not called.ready or called.recent_rollout or case.sick_of(called):
+        callee = case.by_ref.get(ref)
+        if callee is None or not callee.ready or callee.recent_rollout or case.sick_of(callee):
             continue
-        if silent or _said(case, workload, called):
-            yield called
+        if has_no_logs or _list_errors_about(case, workload, callee):
+            yield callee
 
 
-def _said(case: Case, workload: Workload, called: Workload) -> Sequence[Complaint]:
+def _list_errors_about(case: Case, workload: Workload, callee: Workload) -> Sequence[Complaint]:
     services = ((c, case.service_at(c.address, workload.namespace)) for c in case.complaints[workload.ref])
-    return [c for c, service in services if service is not None and behind_service(case, service) is called]
+    return [c for c, service in services if service is not None and behind_service(case, service) is callee]
 
 
-def _rivals(
-    case: Case, workload: Workload, store: Workload, since: datetime
+def _find_competing_rollouts(
+    case: Case, workload: Workload, dependency: Workload, since: datetime
 ) -> Iterator[tuple[Workload, Workload, datetime]]:
-    for rival in case.workloads:
-        came = rival.revisions[0].since if rival.served is not None else None
-        if came is None or rival is workload or store.ref not in calls(case).get(rival.ref, ()):
+    for competitor in case.workloads:
+        rolled_out_at = competitor.revisions[0].since if competitor.served is not None else None
+        if rolled_out_at is None or competitor is workload or dependency.ref not in calls(case).get(competitor.ref, ()):
             continue
-        if timedelta(0) <= since - came <= _SOON:
-            yield rival, store, came
+        if timedelta(0) <= since - rolled_out_at <= _MAX_ONSET_DELAY:
+            yield competitor, dependency, rolled_out_at
 
 
-def _finding(case: Case, workload: Workload, rival: Workload, store: Workload, came: datetime) -> Finding:
-    said = _said(case, workload, store)[-1:]
-    words = f": {gist(said[0].line, 200)}" if said else ""
-    served = rival.served
+def _build_finding(
+    case: Case, workload: Workload, competitor: Workload, dependency: Workload, rolled_out_at: datetime
+) -> Finding:
+    errors = _list_errors_about(case, workload, dependency)[-1:]
+    detail = f": {gist(errors[0].line, 200)}" if errors else ""
+    served = competitor.served
     return of_workload(
         Cause.DEPENDENCY_SLOW,
-        rival,
-        confidence=_SAID if said else _UNHEARD,
-        summary=f"{workload.ref} waits for {store.name}, which is well, since the newest revision of {rival.short} "
-        f"came at {came:%H:%M:%S} UTC, which calls it too{words}",
+        competitor,
+        confidence=_LOGGED_CONFIDENCE if errors else _NO_LOGS_CONFIDENCE,
+        summary=(
+            f"{workload.ref} has been waiting for {dependency.name}, which is healthy, since another client, "
+            f"{competitor.short}, was rolled out at {rolled_out_at:%H:%M:%S} UTC{detail}"
+        ),
         evidence=[
-            *(citing.of_log(one.log, one.line) for one in said),
-            citing.of_object(rival.revisions[0].source, "metadata.creationTimestamp"),
+            *(citing.of_log(error.log, error.line) for error in errors),
+            citing.of_object(competitor.revisions[0].source, "metadata.creationTimestamp"),
         ],
         facts={
-            "dependency": store.name,
+            "dependency": dependency.name,
             "dependent": workload.short,
             "servedRevision": str(served.number) if served is not None else "",
-            "avoid": f"a restart of {workload.name}, or of {store.name}",
+            "avoid": f"restarting {workload.name} or {dependency.name}",
         },
-        about=[workload, *case.sick_of(workload), store],
+        about=[workload, *case.sick_of(workload), dependency],
     )

@@ -1,6 +1,6 @@
-"""A Service selects pods of more than one workload, and not all of them listen where it leads.
+"""A Service selects pods of more than one workload, and not all of them listen on its target port.
 
-Kubernetes sends to every ready pod that the selector matches; of a port that is a number it does not ask who has it:
+Kubernetes routes to every ready pod that matches, without checking that the pod declares a numeric target port:
 https://kubernetes.io/docs/concepts/services-networking/service/#services-in-kubernetes
 """
 
@@ -22,131 +22,136 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.ports import Object
 
-_REFUSED, _FELT, _SUSPECTED = 92, 74, 44
+_REFUSED_CONFIDENCE, _IMPACT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 74, 44
 
 
 def shared_selectors(case: Case) -> Iterator[Finding]:
-    """One finding for each Service."""
+    """Yield a finding per Service whose selector also matches an unintended workload."""
     for service in case.evidence.of(kinds.SERVICE):
-        behind = _behind(case, service)
-        if len(behind) < 2 or fields.text(service, "spec", "clusterIP") == "None":
+        backends = _list_ready_backends(case, service)
+        if len(backends) < 2 or fields.text(service, "spec", "clusterIP") == "None":
             continue
-        if (twin := _twin(case, service, behind)) is not None:
-            yield _crossed(service, twin, behind)
+        if (overlapping := _find_overlapping_service(case, service, backends)) is not None:
+            yield _report_overlap(service, overlapping, backends)
             continue
         for n, port in enumerate(fields.items(service, "spec", "ports")):
             target = fields.integer(port, "targetPort") or (
                 fields.integer(port, "port") if "targetPort" not in port else None
             )
             if target is None:
-                continue  # of a named one only those that have it are asked
-            serving = [w for w in behind if _serves(case, w.ready[0], target)]
-            deaf = [w for w in behind if w not in serving]
+                continue  # a named port routes only to pods that declare it
+            serving = [w for w in backends if _serves_port(case, w.ready[0], target)]
+            not_listening = [w for w in backends if w not in serving]
             refused = (
-                [cited for w in deaf for p in w.ready for cited in undelivered(case, p, target)] if serving else []
+                [citation for w in not_listening for p in w.ready for citation in undelivered(case, p, target)]
+                if serving
+                else []
             )
-            if serving and (refused or any(_declares(w.ready[0]) for w in deaf)):
-                yield _finding(case, service, n, target, serving[0], deaf, refused)
+            if serving and (refused or any(_declares_ports(w.ready[0]) for w in not_listening)):
+                yield _build_finding(case, service, n, target, serving[0], not_listening, refused)
                 break
 
 
-def _twin(case: Case, service: Object, behind: list[Workload]) -> Object | None:
-    """Another Service that leads to the same pods, where each has the name of one of the workloads."""
-    names = {w.name for w in behind}
-    if len(behind) != 2 or fields.name(service) not in names:
+def _find_overlapping_service(case: Case, service: Object, backends: list[Workload]) -> Object | None:
+    """Return another Service that selects the same two workloads, if each Service is named after one of them."""
+    names = {w.name for w in backends}
+    if len(backends) != 2 or fields.name(service) not in names:
         return None
     others = (s for s in case.services(fields.namespace(service)) if s is not service and fields.name(s) in names)
-    return next((s for s in others if {w.ref for w in _behind(case, s)} == {w.ref for w in behind}), None)
-
-
-def _crossed(service: Object, twin: Object, behind: list[Workload]) -> Finding:
-    own = next(w for w in behind if w.name == fields.name(service))
-    other = next(w for w in behind if w is not own)
-    label = _telling(own, [other], fields.strings(service, "spec", "selector"))
-    return of_object(
-        Cause.SERVICE_WRONG_PORT,
-        service,
-        confidence=_TWINS,
-        summary=(
-            f"Services {fields.name(service)} and {fields.name(twin)} both select the pods of {own.ref} and of"
-            f" {other.ref}: half of the requests reach the wrong application"
-        ),
-        evidence=[citing.of_object(service, "spec.selector"), citing.of_object(twin, "spec.selector")],
-        facts={
-            "service": fields.name(service),
-            "remedy": (
-                "Add a label that only its own pods have to the selector of each"
-                f" ({label or 'app.kubernetes.io/instance'})."
-            ),
-        },
-        about=[own, other, twin],
+    return next(
+        (s for s in others if {w.ref for w in _list_ready_backends(case, s)} == {w.ref for w in backends}), None
     )
 
 
-_TWINS = 86
+def _report_overlap(service: Object, overlapping: Object, backends: list[Workload]) -> Finding:
+    intended = next(w for w in backends if w.name == fields.name(service))
+    other = next(w for w in backends if w is not intended)
+    label = _find_distinguishing_label(intended, [other], fields.strings(service, "spec", "selector"))
+    return of_object(
+        Cause.SERVICE_WRONG_PORT,
+        service,
+        confidence=_OVERLAP_CONFIDENCE,
+        summary=(
+            f"Services {fields.name(service)} and {fields.name(overlapping)} both select the pods of {intended.ref} "
+            "and of"
+            f" {other.ref}: half of the requests reach the wrong application"
+        ),
+        evidence=[citing.of_object(service, "spec.selector"), citing.of_object(overlapping, "spec.selector")],
+        facts={
+            "service": fields.name(service),
+            "remedy": (
+                "Add a label that is unique to the intended pods to each Service's selector"
+                f" ({label or 'app.kubernetes.io/instance'})."
+            ),
+        },
+        about=[intended, other, overlapping],
+    )
 
 
-def _behind(case: Case, service: Object) -> list[Workload]:
-    found = {w.ref: w for p in case.topology.pods_of(service) if pods.ready(p) and (w := case.workload_of(p))}
-    return [workload for workload in found.values() if workload.ready]
+_OVERLAP_CONFIDENCE = 86
 
 
-def _declares(pod: Object) -> bool:
-    """Whether it says where it listens: who says nothing may listen anywhere."""
-    return any(fields.items(c.spec, "ports") or _probed(c) for c in pods.containers(pod) if not c.init)
+def _list_ready_backends(case: Case, service: Object) -> list[Workload]:
+    by_ref = {w.ref: w for p in case.topology.pods_of(service) if pods.ready(p) and (w := case.workload_of(p))}
+    return [workload for workload in by_ref.values() if workload.ready]
 
 
-def _probed(container: pods.Container) -> list[int]:
+def _declares_ports(pod: Object) -> bool:
+    """Return True if the pod declares or probes any port. Otherwise it may listen on any port."""
+    return any(fields.items(c.spec, "ports") or _list_probe_ports(c) for c in pods.containers(pod) if not c.init)
+
+
+def _list_probe_ports(container: pods.Container) -> list[int]:
     probes = (
         handler(fields.mapping(container.spec, f"{probe}Probe")) for probe in ("readiness", "liveness", "startup")
     )
     return [number for probe in probes if (number := number_of(container.spec, probe.get("port"))) is not None]
 
 
-def _serves(case: Case, pod: Object, port: int) -> bool:
+def _serves_port(case: Case, pod: Object, port: int) -> bool:
     for container in pods.containers(pod):
         declared = {fields.integer(p, "containerPort") for p in fields.items(container.spec, "ports")}
-        if port in declared or port in _probed(container):
+        if port in declared or port in _list_probe_ports(container):
             return True
-        if any(at == port for at, _, _ in listening(case, pod, container.name)):
+        if any(number == port for number, _, _ in listening(case, pod, container.name)):
             return True
     return False
 
 
-def _finding(
+def _build_finding(
     case: Case,
     service: Object,
     n: int,
     target: int,
     serving: Workload,
-    deaf: Sequence[Workload],
+    not_listening: Sequence[Workload],
     refused: Sequence[Citation],
 ) -> Finding:
-    name, others = fields.name(service), " and ".join(w.ref for w in deaf[:3])
-    suffering = [w for one in (serving, *deaf) for w in felt(case, one)]
+    name, others = fields.name(service), " and ".join(w.ref for w in not_listening[:3])
+    affected = [w for backend in (serving, *not_listening) for w in felt(case, backend)]
     selector = fields.strings(service, "spec", "selector")
-    label = _telling(serving, deaf, selector)
+    label = _find_distinguishing_label(serving, not_listening, selector)
     remedy = Remedy(
-        f"Add {label} to the selector of Service {name}: the pods of {deaf[0].short} do not have it.",
+        f"Add {label} to the selector of Service {name}: the pods of {not_listening[0].short} do not have it.",
         target=f"Service/{name}",
     )
     if not label:
         remedy = Remedy(
-            f"Give the pods of {serving.short} a label of their own, and add it to the selector of Service {name}.",
+            f"Give the pods of {serving.short} a unique label, and add it to the selector of Service {name}.",
             target=serving.short,
         )
     return of_object(
         Cause.SERVICE_WRONG_PORT,
         service,
-        confidence=_REFUSED if refused else _FELT if suffering else _SUSPECTED,
+        confidence=_REFUSED_CONFIDENCE if refused else _IMPACT_CONFIDENCE if affected else _NO_IMPACT_CONFIDENCE,
         summary=(
-            f"Service {name} selects the pods of {others} too, which do not listen at port {target}: requests that "
-            f"go there fail, those to {serving.ref} do not"
+            f"Service {name} also selects the pods of {others}, which do not listen on port {target}: requests to "
+            f"them fail, while requests to {serving.ref} succeed"
         ),
         evidence=(
             citing.of_object(service, "spec.selector"),
             *refused[-3:],
-            *(citing.of_object(w.ready[0], "metadata.labels") for w in deaf[:1]),
+            *(citing.of_object(w.ready[0], "metadata.labels") for w in not_listening[:1]),
             *endpoints.cited(case, service)[:1],
         ),
         facts={
@@ -155,20 +160,20 @@ def _finding(
             "targetPort": str(target),
             "remedy": remedy,
         },
-        about=[serving, *deaf, *suffering],
+        about=[serving, *not_listening, *affected],
     )
 
 
-def _telling(serving: Workload, deaf: Sequence[Workload], selector: dict[str, str]) -> str:
-    """A label, as ``key=value``, that only the pods that serve have."""
+def _find_distinguishing_label(serving: Workload, not_listening: Sequence[Workload], selector: dict[str, str]) -> str:
+    """Return a ``key=value`` label that only the serving pods have, or an empty string."""
     hashes = ("pod-template-hash", "controller-revision-hash", "statefulset.kubernetes.io/pod-name")
-    own = fields.strings(serving.ready[0], "metadata", "labels")
-    theirs = [fields.strings(w.ready[0], "metadata", "labels") for w in deaf]
+    serving_labels = fields.strings(serving.ready[0], "metadata", "labels")
+    other_labels = [fields.strings(w.ready[0], "metadata", "labels") for w in not_listening]
     return next(
         (
             f"{key}={value}"
-            for key, value in own.items()
-            if key not in selector and key not in hashes and all(labels.get(key) != value for labels in theirs)
+            for key, value in serving_labels.items()
+            if key not in selector and key not in hashes and all(labels.get(key) != value for labels in other_labels)
         ),
         "",
     )

@@ -1,4 +1,4 @@
-"""Why the name of a Service, or of a pod behind it, leads nowhere though the cluster's DNS works: objects say so."""
+"""Object settings that leave a Service or pod without a DNS record although the cluster DNS works."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class Unnamed:
-    """``object`` holds what is wrong; ``reason`` is one word for the facts of a finding."""
+    """The explanation for a missing record. ``object`` is misconfigured; ``reason`` is a one-word fact value."""
 
     object: TargetRef
     words: str
@@ -28,45 +28,47 @@ class Unnamed:
 
 
 def unnamed(case: Case, asking: Workload, said: Sequence[Complaint]) -> Unnamed | None:
-    """What the names have in common that a workload cannot resolve; None when the objects do not explain it."""
-    place = asking.namespace
-    services = {reference(s): s for c in said if (s := case.service_at(c.address, place)) is not None}
+    """Explain a workload's failed lookups of a single Service, or return None if the objects show no reason."""
+    namespace = asking.namespace
+    services = {reference(s): s for c in said if (s := case.service_at(c.address, namespace)) is not None}
     if len(services) != 1:
         return None
     [service] = services.values()
     if fields.text(service, "spec", "type") == "ExternalName":
         alias = fields.text(service, "spec", "externalName")
-        words = f"Service {fields.name(service)} is an alias of {alias}, a name that nobody knows"
-        return Unnamed(target_of(service), words, "ExternalName", citing.of_object(service, "spec.externalName"))
+        summary = f"Service {fields.name(service)} is an alias of {alias}, which does not resolve"
+        return Unnamed(target_of(service), summary, "ExternalName", citing.of_object(service, "spec.externalName"))
     if fields.text(service, "spec", "clusterIP") != "None":
         return None
-    return _without_names(case, service, said) or _too_early(case, asking, service)
+    return _check_pod_subdomain(case, service, said) or _check_unpublished_peers(case, asking, service)
 
 
-def _without_names(case: Case, service: Object, said: Sequence[Complaint]) -> Unnamed | None:
-    """A pod has a name of its own below the Service that its subdomain says, and below no other."""
-    asked = {c.address.host.split(".")[0] for c in said}
+def _check_pod_subdomain(case: Case, service: Object, errors: Sequence[Complaint]) -> Unnamed | None:
+    """Detect a lookup of a pod under a Service other than its subdomain, the only one that has a record for it."""
+    hostnames = {c.address.host.split(".")[0] for c in errors}
     for pod in case.topology.pods_of(service):
         subdomain, workload = fields.text(pod, "spec", "subdomain"), case.workload_of(pod)
-        if fields.name(pod) in asked and workload is not None and subdomain != fields.name(service):
-            named = f"are named below {subdomain}" if subdomain else "have no names of their own"
-            words = f"the pods of {workload.ref} {named}, not below the Service {fields.name(service)}"
-            return Unnamed(workload.target, words, "ServiceName", citing.of_object(pod, "spec.subdomain"))
+        if fields.name(pod) in hostnames and workload is not None and subdomain != fields.name(service):
+            records = f"have DNS records under {subdomain}, not" if subdomain else "have no per-pod DNS records"
+            summary = f"the pods of {workload.ref} {records} under Service {fields.name(service)}"
+            return Unnamed(workload.target, summary, "ServiceName", citing.of_object(pod, "spec.subdomain"))
     return None
 
 
-def _too_early(case: Case, asking: Workload, service: Object) -> Unnamed | None:
-    """Pods that look for each other before they are ready, behind a Service that names only those that are."""
-    behind = case.topology.pods_of(service)
-    own = any(case.workload_of(pod) is asking for pod in behind)
-    if not own or any(map(pods.ready, behind)) or fields.flag(service, "spec", "publishNotReadyAddresses"):
+def _check_unpublished_peers(case: Case, client: Workload, service: Object) -> Unnamed | None:
+    """Detect pods that must resolve each other to become ready while their Service publishes only ready pods."""
+    backend_pods = case.topology.pods_of(service)
+    is_member = any(case.workload_of(pod) is client for pod in backend_pods)
+    if not is_member or any(map(pods.ready, backend_pods)) or fields.flag(service, "spec", "publishNotReadyAddresses"):
         return None
-    words = (
-        f"Service {fields.name(service)} names its pods only once they are ready, and they need each other for that: "
-        "it lacks publishNotReadyAddresses"
+    summary = (
+        f"Service {fields.name(service)} publishes only ready pods, but its pods need each other to become ready: it "
+        "lacks publishNotReadyAddresses"
     )
     remedy = Remedy(
         f"Set publishNotReadyAddresses: true in the spec of Service {fields.name(service)}.",
         target=f"Service/{fields.name(service)}",
     )
-    return Unnamed(target_of(service), words, "NotReadyAddresses", citing.of_object(service, "spec.clusterIP"), remedy)
+    return Unnamed(
+        target_of(service), summary, "NotReadyAddresses", citing.of_object(service, "spec.clusterIP"), remedy
+    )

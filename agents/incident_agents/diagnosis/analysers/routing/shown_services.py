@@ -1,6 +1,6 @@
-"""Somebody shows a Service and the log of the program behind it, since he does not reach it: do their ports fit?
+"""Port mismatches between a pasted Service and the pasted log of its application.
 
-On a cluster its callers tell that it refuses them (``listeners``); in what was pasted nobody does.
+On a cluster, ``listeners`` uses the clients' connection errors. Pasted input has none.
 """
 
 from __future__ import annotations
@@ -19,51 +19,68 @@ from incident_commander.evidence.evidence import Log
 from incident_commander.ports import Object
 
 LOOPBACK = re.compile(r"127\.0\.0\.1|\blocalhost|\[::1\]")
-_SURE = 76
+_CONFIDENCE = 76
 
 
 def shown_services(case: Case) -> Iterator[Finding]:
-    """One finding for each Service that leads to a port at which its program does not listen, or for itself alone."""
+    """Yield a finding per Service whose application listens on a different port or only on loopback."""
     for service in case.evidence.of(kinds.SERVICE) if case.evidence.pasted else ():
         ports = fields.items(service, "spec", "ports")
         target = (
             (fields.integer(ports[0], "targetPort") or fields.integer(ports[0], "port")) if len(ports) == 1 else None
         )
-        for program in _behind(case, service)[:1]:
-            told = [one for pod in program.living for c in pods.containers(pod) for one in listening(case, pod, c.name)]
-            if target is not None and told:
-                yield from _judge(service, target, program, told)
+        for workload in _list_backends(case, service)[:1]:
+            listeners = [
+                listener
+                for pod in workload.living
+                for c in pods.containers(pod)
+                for listener in listening(case, pod, c.name)
+            ]
+            if target is not None and listeners:
+                yield from _check_listeners(service, target, workload, listeners)
 
 
-def _judge(service: Object, target: int, program: Workload, told: Sequence[tuple[int, Log, str]]) -> Iterator[Finding]:
+def _check_listeners(
+    service: Object, target: int, workload: Workload, listeners: Sequence[tuple[int, Log, str]]
+) -> Iterator[Finding]:
     name = fields.name(service)
-    there = [(log, line) for at, log, line in told if at == target]
-    others = sorted({at for at, _, _ in told} - {target})
-    if not there:
+    on_target = [(log, line) for port, log, line in listeners if port == target]
+    other_ports = sorted({port for port, _, _ in listeners} - {target})
+    if not on_target:
         yield of_object(
             Cause.SERVICE_WRONG_PORT,
             service,
-            confidence=_SURE,
-            summary=f"Service {name} leads to port {target}, but {program.ref} says that it listens on {others[0]}",
-            evidence=[citing.of_object(service, "spec.ports"), citing.of_log(*told[-1][1:])],
-            facts={"service": name, "targetPort": str(target), "containerPorts": ",".join(map(str, others[:4]))},
-            about=[program],
+            confidence=_CONFIDENCE,
+            summary=(
+                f"Service {name} targets port {target}, but {workload.ref} logs that it listens on {other_ports[0]}"
+            ),
+            evidence=[citing.of_object(service, "spec.ports"), citing.of_log(*listeners[-1][1:])],
+            facts={"service": name, "targetPort": str(target), "containerPorts": ",".join(map(str, other_ports[:4]))},
+            about=[workload],
         )
-    elif all(LOOPBACK.search(line) for _, line in there):
+    elif all(LOOPBACK.search(line) for _, line in on_target):
         yield of_workload(
             Cause.APPLICATION_ERROR,
-            program,
-            confidence=_SURE,
-            summary=f"{program.ref} listens at port {target} of its own pod alone (localhost), where Service {name} "
-            "does not reach it",
-            evidence=[citing.of_log(*there[-1]), citing.of_object(service, "spec.ports")],
-            facts={"remedy": "Let it listen on every address: 0.0.0.0, not 127.0.0.1 or localhost (--host, HOST)."},
+            workload,
+            confidence=_CONFIDENCE,
+            summary=(
+                f"{workload.ref} listens on port {target} only on loopback (localhost), so Service {name} cannot "
+                "reach it"
+            ),
+            evidence=[citing.of_log(*on_target[-1]), citing.of_object(service, "spec.ports")],
+            facts={
+                "remedy": (
+                    "Make the application listen on all interfaces: 0.0.0.0, not 127.0.0.1 or localhost (--host, HOST)."
+                )
+            },
             about=[service],
         )
 
 
-def _behind(case: Case, service: Object) -> list[Workload]:
-    """Whom it selects; where labels were not pasted, who has its name."""
+def _list_backends(case: Case, service: Object) -> list[Workload]:
+    """Return the workloads that the Service selects or, if labels were not pasted, those with its name."""
     selected = {w.ref: w for p in case.topology.pods_of(service) if (w := case.workload_of(p)) is not None}
-    here = (w for w in case.workloads if w.namespace == fields.namespace(service) and w.name == fields.name(service))
-    return list(selected.values()) or [w for w in here if w.living]
+    same_name = (
+        w for w in case.workloads if w.namespace == fields.namespace(service) and w.name == fields.name(service)
+    )
+    return list(selected.values()) or [w for w in same_name if w.living]

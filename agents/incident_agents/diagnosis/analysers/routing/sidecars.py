@@ -1,4 +1,4 @@
-"""A sidecar captures the traffic of init containers, which end before it starts: whatever they call, nobody answers.
+"""Init containers cannot connect because a mesh redirects their traffic to a sidecar that has not started.
 
 https://istio.io/latest/docs/setup/additional-setup/cni/#compatibility-with-application-init-containers
 """
@@ -21,12 +21,12 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class _Mesh:
-    """``setup``: the init containers after which all traffic goes to the sidecar. ``leave_out`` ends in the port."""
+    """A service mesh. ``setup`` matches the init containers after which traffic is redirected to the sidecar."""
 
     name: str
     sidecar: str
     setup: re.Pattern[str]
-    leave_out: str
+    exclude_annotation: str
     native: str
 
 
@@ -60,59 +60,69 @@ _MESHES = (
         "a Job without the mesh",
     ),
 )
-_UNANSWERED = frozenset(
+_CONNECTION_FAILURES = frozenset(
     (FailureKind.REFUSED, FailureKind.TIMEOUT, FailureKind.DISCONNECTED, FailureKind.UNREACHABLE, FailureKind.DNS)
 )
-_SURE = 94
+_CONFIDENCE = 94
 
 
 def captured(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose init containers fail to call somebody for that."""
-    done: set[str] = set()
+    """Yield a finding per workload whose init container fails because its traffic is redirected."""
+    reported: set[str] = set()
     for workload, pod in case.sick:
-        mesh = next((mesh for mesh in _MESHES if _runs_late(pod, mesh)), None) if workload.ref not in done else None
-        if mesh is not None and (said := _unanswered(case, pod, mesh)) is not None:
-            done.add(workload.ref)
-            yield _finding(workload, pod, mesh, *said)
+        mesh = (
+            next((mesh for mesh in _MESHES if _has_regular_sidecar(pod, mesh)), None)
+            if workload.ref not in reported
+            else None
+        )
+        if mesh is not None and (failure := _find_failed_init_call(case, pod, mesh)) is not None:
+            reported.add(workload.ref)
+            yield _build_finding(workload, pod, mesh, *failure)
 
 
-def _runs_late(pod: Object, mesh: _Mesh) -> bool:
-    """Whether its sidecar is an ordinary container; a native one runs before those that come after it."""
+def _has_regular_sidecar(pod: Object, mesh: _Mesh) -> bool:
+    """Return True if the sidecar is a regular container. A native sidecar starts before later init containers."""
     return any(fields.text(container, "name") == mesh.sidecar for container in fields.items(pod, "spec", "containers"))
 
 
-def _unanswered(case: Case, pod: Object, mesh: _Mesh) -> tuple[str, str, Citation] | None:
-    """The init container that fails after the capture began, the port that it called, and its words."""
+def _find_failed_init_call(case: Case, pod: Object, mesh: _Mesh) -> tuple[str, str, Citation] | None:
+    """Return the name, destination port and error of an init container that fails after redirection is set up."""
     names = [fields.text(container, "name") for container in fields.items(pod, "spec", "initContainers")]
-    begins = next((n for n, name in enumerate(names) if mesh.setup.fullmatch(name)), len(names))
-    for name in names[begins + 1 :]:
+    setup_index = next((n for n, name in enumerate(names) if mesh.setup.fullmatch(name)), len(names))
+    for name in names[setup_index + 1 :]:
         container = pods.container(pod, name)
         if container is None or container.termination() is None:
             continue
         for log in case.logs(pod, name):
-            for remark in reversed(case.listen(log).remarks):
-                failure = failure_in(remark.line)
-                if failure is not None and failure.kind in _UNANSWERED:
-                    return name, failure.dependency.rpartition(":")[2], citing.of_log(log, remark.line)
+            for line_group in reversed(case.listen(log).remarks):
+                failure = failure_in(line_group.line)
+                if failure is not None and failure.kind in _CONNECTION_FAILURES:
+                    return name, failure.dependency.rpartition(":")[2], citing.of_log(log, line_group.line)
     return None
 
 
-def _finding(workload: Workload, pod: Object, mesh: _Mesh, container: str, port: str, said: Citation) -> Finding:
+def _build_finding(
+    workload: Workload, pod: Object, mesh: _Mesh, container: str, port: str, citation: Citation
+) -> Finding:
     ports = port if port.isdigit() else "PORT"
     return of_workload(
         Cause.NETWORK_POLICY_BLOCKS,
         workload,
         [pod],
         container,
-        confidence=_SURE,
-        summary=f"init container {container} reaches nobody: {mesh.name} sends its traffic to the sidecar "
-        f"{mesh.sidecar}, which starts only when all init containers have ended",
-        evidence=[said, citing.of_object(pod, "spec.initContainers")],
+        confidence=_CONFIDENCE,
+        summary=(
+            f"init container {container} has no network access: {mesh.name} redirects its traffic to the sidecar "
+            f"{mesh.sidecar}, which starts only after all init containers finish"
+        ),
+        evidence=[citation, citing.of_object(pod, "spec.initContainers")],
         facts={
             "direction": "Egress",
             "dependent": workload.short,
-            "remedy": f'Exclude the port (annotation {mesh.leave_out}: "{ports}" of its pods), use native sidecars '
-            f"({mesh.native}), or do that work in a Job without a sidecar.",
-            "avoid": "looking at whom it calls: that one is never asked",
+            "remedy": (
+                f'Exclude the port (pod annotation {mesh.exclude_annotation}: "{ports}"), use native sidecars '
+                f"({mesh.native}), or move that work to a Job without a sidecar."
+            ),
+            "avoid": "debugging the destination: requests never reach it",
         },
     )

@@ -1,4 +1,4 @@
-"""A dependency is there and ready, and does not answer in time."""
+"""A dependency is ready, but requests to it time out."""
 
 from __future__ import annotations
 
@@ -27,86 +27,96 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_TIME, _IDLE = phrases("Timeout"), phrases("UpgradedConnectionIdle")
-_OFTEN = 3
+_TIMEOUT, _IDLE = phrases("Timeout"), phrases("UpgradedConnectionIdle")
+_MIN_ERRORS = 3
 _RPC = re.compile(r"rpc error|grpc|DEADLINE_EXCEEDED|StatusRuntimeException", re.IGNORECASE)
-_BUSY, _QUIET = 20, 8
-"""Lines of a pod that works, and of one that has only started."""
+_MIN_BUSY_LINES, _MAX_IDLE_LINES = 20, 8
+"""Log sizes of a pod that serves traffic and of one that has only logged its startup."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each Service that somebody waits for in vain, again and again, until now."""
+    """Yield a finding per ready Service with repeated, ongoing client timeouts."""
     for service, callers in waited_for(case).values():
         if endpoints.ready(case, service):
-            yield _finding(case, service, callers)
+            yield _build_finding(case, service, callers)
 
 
 @once
 def waited_for(case: Case) -> dict[str, tuple[Object, Callers]]:
-    """By Service (its reference): who waits for it in vain until now, and what he says."""
-    lasting = {ref: (service, _lasting(callers)) for ref, (service, callers) in complaining(case, _TIME).items()}
-    return {ref: (service, callers) for ref, (service, callers) in lasting.items() if callers}
+    """Map Service references to the Service and its clients with ongoing timeouts."""
+    ongoing = {
+        ref: (service, _filter_ongoing(callers)) for ref, (service, callers) in complaining(case, _TIMEOUT).items()
+    }
+    return {ref: (service, callers) for ref, (service, callers) in ongoing.items() if callers}
 
 
-def _lasting(callers: Callers) -> Callers:
+def _filter_ongoing(callers: Callers) -> Callers:
     return {
-        ref: (workload, said)
-        for ref, (workload, said) in callers.items()
-        if not all(map(_IDLE.match, (c.line for c in said))) and len(said) >= _OFTEN and max(c.at for c in said) >= NOW
+        ref: (workload, errors)
+        for ref, (workload, errors) in callers.items()
+        if not all(map(_IDLE.match, (c.line for c in errors)))
+        and len(errors) >= _MIN_ERRORS
+        and max(c.at for c in errors) >= NOW
     }
 
 
-def _always(case: Case, workload: Workload, said: list[Complaint]) -> bool:
-    """Whether a caller has waited in vain for as long as its logs go back, and nobody was called for it."""
-    lines, before, lately = {c.line for c in said}, 0.0, 0.0
-    for log in {id(c.log): c.log for c in said}.values():
-        listened = case.listen(log)
-        for remark in listened.remarks:
-            if remark.line in lines:
-                earlier, now = listened.pace(remark.places)
-                before, lately = before + earlier, lately + now
-    return is_everyday(case, workload, before, lately)
+def _is_baseline_rate(case: Case, workload: Workload, errors: list[Complaint]) -> bool:
+    """Return True if the client has logged these timeouts throughout its logs without triggering an alert."""
+    lines, before, recent = {c.line for c in errors}, 0.0, 0.0
+    for log in {id(c.log): c.log for c in errors}.values():
+        indexed_log = case.listen(log)
+        for line_group in indexed_log.remarks:
+            if line_group.line in lines:
+                earlier, now = indexed_log.pace(line_group.places)
+                before, recent = before + earlier, recent + now
+    return is_everyday(case, workload, before, recent)
 
 
-def _brought_along(behind: Workload | None, callers: Callers) -> bool:
-    """Whether only those wait whose settings were just edited, for one that is as it was: a time-out, or new work."""
-    return behind is not None and is_unchanged(behind) and all(edited(caller) for caller, _ in callers.values())
+def _are_only_callers_changed(backend: Workload | None, callers: Callers) -> bool:
+    """Return True if the backend is unchanged and every affected client was just reconfigured.
+
+    The likely cause is then a shorter timeout or additional work.
+    """
+    return backend is not None and is_unchanged(backend) and all(edited(caller) for caller, _ in callers.values())
 
 
-def _alone(case: Case, behind: Workload | None, said: list[Complaint]) -> str:
-    """The one pod of several that gets all calls of gRPC: a Service shares out connections, and one carries them all.
+def _find_hot_grpc_pod(case: Case, backend: Workload | None, errors: list[Complaint]) -> str:
+    """Return the one pod that receives all gRPC calls, if any. A Service balances connections, not calls.
 
     https://kubernetes.io/blog/2018/11/07/grpc-load-balancing-on-kubernetes-without-tears/
     """
-    ready = [pod for pod in behind.living if pods.ready(pod)] if behind is not None else []
-    if len(ready) < 2 or not any(_RPC.search(one.line) for one in said):
+    ready = [pod for pod in backend.living if pods.ready(pod)] if backend is not None else []
+    if len(ready) < 2 or not any(_RPC.search(error.line) for error in errors):
         return ""
-    spoke = {fields.name(pod): sum(len(log.lines) for log in case.logs(pod) if not log.previous) for pod in ready}
-    most = max(spoke, key=lambda name: spoke[name])
-    silent = all(0 < count <= _QUIET for name, count in spoke.items() if name != most)
-    return most if silent and spoke[most] >= _BUSY else ""
+    line_counts = {fields.name(pod): sum(len(log.lines) for log in case.logs(pod) if not log.previous) for pod in ready}
+    busiest = max(line_counts, key=lambda name: line_counts[name])
+    others_idle = all(0 < count <= _MAX_IDLE_LINES for name, count in line_counts.items() if name != busiest)
+    return busiest if others_idle and line_counts[busiest] >= _MIN_BUSY_LINES else ""
 
 
-def _finding(case: Case, service: Object, callers: Callers) -> Finding:
-    behind = behind_service(case, service)
+def _build_finding(case: Case, service: Object, callers: Callers) -> Finding:
+    backend = behind_service(case, service)
     first = next(iter(callers.values()))[0]
-    everyday = all(_always(case, caller, said) for caller, said in callers.values())
-    doubtful = everyday or _brought_along(behind, callers)
-    said = [c for _, group in callers.values() for c in group[-2:]]
-    alone, facts = _alone(case, behind, said), {"dependency": fields.name(service), "dependent": first.short}
-    if alone:
+    is_baseline = all(_is_baseline_rate(case, caller, errors) for caller, errors in callers.values())
+    doubtful = is_baseline or _are_only_callers_changed(backend, callers)
+    errors = [c for _, group in callers.values() for c in group[-2:]]
+    hot_pod, facts = (
+        _find_hot_grpc_pod(case, backend, errors),
+        {"dependency": fields.name(service), "dependent": first.short},
+    )
+    if hot_pod:
         facts["remedy"] = (
-            "Have clients spread their calls: a headless Service (clusterIP: None) and round_robin in the client, or a "
-            "mesh. A maximum connection age at the server helps, too."
+            "Balance calls across pods: use a headless Service (clusterIP: None) with round_robin in the client, or "
+            "a service mesh. A maximum connection age on the server also helps."
         )
     return Finding(
         cause=Cause.DEPENDENCY_SLOW,
-        object=behind.target if behind is not None else target_of(service),
-        confidence=84 if alone else 42 if doubtful else 54 + (8 if len(callers) > 1 else 0),
-        summary=f"Service {fields.name(service)} is ready, but does not answer {', '.join(callers)} in time"
-        + (f": all calls go to one pod ({alone}), since gRPC keeps one connection" if alone else ""),
-        evidence=(*(citing.of_log(c.log, c.line) for c in said[:4]), *endpoints.cited(case, service)[:1]),
+        object=backend.target if backend is not None else target_of(service),
+        confidence=84 if hot_pod else 42 if doubtful else 54 + (8 if len(callers) > 1 else 0),
+        summary=f"Service {fields.name(service)} is ready, but requests from {', '.join(callers)} time out"
+        + (f": all calls go to one pod ({hot_pod}), since gRPC keeps one connection" if hot_pod else ""),
+        evidence=(*(citing.of_log(c.log, c.line) for c in errors[:4]), *endpoints.cited(case, service)[:1]),
         facts=facts,
-        about=frozenset({*callers, reference(service), *([behind.ref] if behind is not None else [])}),
-        depends_on=frozenset({behind.ref} if behind is not None else ()),
+        about=frozenset({*callers, reference(service), *([backend.ref] if backend is not None else [])}),
+        depends_on=frozenset({backend.ref} if backend is not None else ()),
     )

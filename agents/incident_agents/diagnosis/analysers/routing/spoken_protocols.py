@@ -1,4 +1,4 @@
-"""A mesh takes what a store is told for HTTP, or waits in vain, since the port of its Service is not called right.
+"""A mesh breaks database connections because the Service port declares the wrong protocol or none.
 
 https://istio.io/latest/docs/ops/configuration/traffic-management/protocol-selection/
 """
@@ -24,89 +24,94 @@ from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.logs.transcript import LATELY
 from incident_commander.ports import Object
 
-_OF_REQUESTS = ("http", "http2", "grpc", "grpc-web")
-_SURE = 92
-_NO_LINK = phrases("DatabaseNotReached")
+_HTTP_PROTOCOLS = ("http", "http2", "grpc", "grpc-web")
+_CONFIDENCE = 92
+_DATABASE_UNREACHABLE = phrases("DatabaseNotReached")
 
 
 def misspoken(case: Case) -> Iterator[Finding]:
-    """One finding for each port of a store whose callers behind a sidecar are cut off."""
+    """Yield a finding per database port that is declared as HTTP and whose meshed clients fail."""
     for service in case.evidence.of(kinds.SERVICE):
         for n, port in enumerate(fields.items(service, "spec", "ports")):
-            called, number = _called(port), fields.integer(port, "port")
-            kind = stores.kind_at(number) if called in _OF_REQUESTS else ""
-            heard = [one for one in complaints(case, service) if meshed(one[0])] if kind else []
-            if not heard:
+            declared, number = _get_declared_protocol(port), fields.integer(port, "port")
+            kind = stores.kind_at(number) if declared in _HTTP_PROTOCOLS else ""
+            errors = [error for error in complaints(case, service) if meshed(error[0])] if kind else []
+            if not errors:
                 continue
             name = fields.name(service)
             yield of_object(
                 Cause.SERVICE_PROTOCOL_MISMATCH,
                 service,
-                confidence=_SURE,
-                summary=f"port {number} of Service {name} is called {called}, so the sidecar of {heard[0][0].ref} "
-                f"takes what it tells {kind} for HTTP, and breaks it",
-                evidence=[citing.of_object(service, f"spec.ports[{n}]"), *(quote for _, quote in heard[:3])],
+                confidence=_CONFIDENCE,
+                summary=(
+                    f"port {number} of Service {name} is declared as {declared}, so the sidecar of "
+                    f"{errors[0][0].ref} parses {kind} traffic as HTTP and breaks the connection"
+                ),
+                evidence=[citing.of_object(service, f"spec.ports[{n}]"), *(quote for _, quote in errors[:3])],
                 facts={
                     "service": name,
                     "port": str(number),
-                    "protocol": called,
+                    "protocol": declared,
                     "remedy": Remedy(
                         f"Rename that port of Service {name} (tcp-{kind}), or give it appProtocol: tcp.",
                         target=f"Service/{name}",
                     ),
                 },
-                about=[caller for caller, _ in heard],
+                about=[caller for caller, _ in errors],
             )
 
 
 def unsaid(case: Case) -> Iterator[Finding]:
-    """One finding for each port whose server greets its clients, while their sidecar waits for the client."""
-    done: set[str] = set()
+    """Yield a finding per undeclared server-first port, on which the sidecar waits for the client to send data."""
+    reported: set[str] = set()
     for workload in (w for w in case.workloads if meshed(w)):
-        for service, number, cited in _unanswered(case, workload):
-            behind = stores.behind_service(case, service)
-            port = untold(behind, service, number) if behind and behind.ready and not case.sick_of(behind) else None
-            if port is None or behind is None or reference(service) in done:
+        for service, number, citation in _list_unreachable_services(case, workload):
+            backend = stores.behind_service(case, service)
+            port = untold(backend, service, number) if backend and backend.ready and not case.sick_of(backend) else None
+            if port is None or backend is None or reference(service) in reported:
                 continue
-            done.add(reference(service))
-            (at, kind), name = port, fields.name(service)
+            reported.add(reference(service))
+            (port_number, kind), name = port, fields.name(service)
             yield of_object(
                 Cause.SERVICE_PROTOCOL_MISMATCH,
                 service,
-                confidence=_SURE,
-                summary=f"port {at} of Service {name} does not say its protocol, so the sidecar of {workload.ref} "
-                f"(istio-proxy) waits for the client to speak first, while {behind.name} does",
-                evidence=[cited, citing.of_object(service, "spec.ports")],
+                confidence=_CONFIDENCE,
+                summary=(
+                    f"port {port_number} of Service {name} does not declare its protocol, so the sidecar of "
+                    f"{workload.ref} (istio-proxy) waits for client data, but {backend.name} uses a server-first "
+                    "protocol"
+                ),
+                evidence=[citation, citing.of_object(service, "spec.ports")],
                 facts={
                     "service": name,
-                    "port": str(at),
+                    "port": str(port_number),
                     "protocol": kind,
                     "remedy": Remedy(
-                        f"Say the protocol of port {at} in Service {name}: appProtocol: {kind}, "
+                        f"Declare the protocol of port {port_number} in Service {name}: appProtocol: {kind}, "
                         f"or a port name that begins with {kind}-.",
                         target=f"Service/{name}",
                     ),
-                    "avoid": "a restart of either: both are well",
+                    "avoid": "restarting the client or the server: both are healthy",
                 },
-                about=(workload, behind),
+                about=(workload, backend),
             )
 
 
-def _unanswered(case: Case, workload: Workload) -> Iterator[tuple[Object, int | None, Citation]]:
-    """Services that do not answer it, with the port that it asks; drivers of databases may keep the address back."""
-    for said in case.complaints[workload.ref]:
-        service = case.service_at(said.address, workload.namespace) if said.at >= LATELY else None
+def _list_unreachable_services(case: Case, workload: Workload) -> Iterator[tuple[Object, int | None, Citation]]:
+    """Yield each Service and port that the workload cannot reach. The port is None if the driver omits it."""
+    for error in case.complaints[workload.ref]:
+        service = case.service_at(error.address, workload.namespace) if error.at >= LATELY else None
         if service is not None:
-            yield service, said.address.port, citing.of_log(said.log, said.line)
-    for listened in case.listen_to(workload):
-        for remark in listened.heard(_NO_LINK)[-1:]:
-            if listened.recency(remark.last) >= LATELY:
+            yield service, error.address.port, citing.of_log(error.log, error.line)
+    for indexed_log in case.listen_to(workload):
+        for line_group in indexed_log.heard(_DATABASE_UNREACHABLE)[-1:]:
+            if indexed_log.recency(line_group.last) >= LATELY:
                 for service, _ in stores.used_by(case, workload, "mysql"):
                     if service is not None:
-                        yield service, None, citing.of_log(listened.log, remark.line)
+                        yield service, None, citing.of_log(indexed_log.log, line_group.line)
 
 
-def _called(port: dict[str, Any]) -> str:
-    """The protocol that a mesh reads from a port: its ``appProtocol``, else its name up to a suffix."""
-    named = fields.text(port, "name")
-    return (fields.text(port, "appProtocol") or (named if named == "grpc-web" else named.partition("-")[0])).lower()
+def _get_declared_protocol(port: dict[str, Any]) -> str:
+    """Return the protocol that a mesh reads from a port: its ``appProtocol``, or else its name prefix."""
+    name = fields.text(port, "name")
+    return (fields.text(port, "appProtocol") or (name if name == "grpc-web" else name.partition("-")[0])).lower()

@@ -1,4 +1,4 @@
-"""A mesh sends requests to a part of a Service's pods that is empty, or that nobody has defined.
+"""A mesh routes requests to a subset of a Service that is empty or undefined.
 
 A subset is a set of labels: https://istio.io/latest/docs/reference/config/networking/destination-rule/#Subset
 """
@@ -24,9 +24,9 @@ from incident_commander.evidence.owners import selects
 from incident_commander.ports import Object
 
 _GROUP = "networking.istio.io"
-_FELT, _ALWAYS, _UNFELT = 92, 84, 46
-"""Somebody suffers, or an alert has no other reason; all requests go there; else it may be for a trial that is over."""
-_SHOWN = 3
+_IMPACT_CONFIDENCE, _UNCONDITIONAL_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 84, 46
+"""Confidence with visible impact, for an unconditional route, and otherwise (perhaps a finished experiment)."""
+_MAX_LISTED_ITEMS = 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,122 +37,138 @@ class _Route:
     path: str
     subset: str
     always: bool
-    """Whether requests go there whatever they ask for."""
+    """Whether the route has no match conditions."""
 
 
 def misplaced(case: Case) -> Iterator[Finding]:
-    """One finding for each subset that requests are sent to, and that no pod is in."""
-    mesh = [one for one in resources(case).values() if fields.text(one, "apiVersion").startswith(f"{_GROUP}/")]
-    rules = grouped(_rules(case, mesh), lambda pair: pair[0])
-    for at, routes in grouped(_routes(case, mesh), lambda pair: pair[0]).items():
-        service = next(s for s in case.services(at.split("/")[1]) if reference(s) == at)
-        defined = [(rule, n, one) for _, rule in rules.get(at, ()) for n, one in _subsets(rule)]
-        for name, users in grouped((route for _, route in routes), lambda route: route.subset).items():
-            meant = next((found for found in defined if fields.text(found[2], "name") == name), None)
-            if meant is not None:
-                yield from _empty(case, service, users[0], *meant)
-            elif any(fields.text(one, "kind") == "DestinationRule" for one in mesh):
-                yield _undefined(case, service, users[0], [fields.text(one, "name") for _, _, one in defined])
+    """Yield a finding per subset that receives requests but has no pods."""
+    mesh = [obj for obj in resources(case).values() if fields.text(obj, "apiVersion").startswith(f"{_GROUP}/")]
+    rules = grouped(_list_destination_rules(case, mesh), lambda pair: pair[0])
+    for service_ref, routes in grouped(_list_subset_routes(case, mesh), lambda pair: pair[0]).items():
+        service = next(s for s in case.services(service_ref.split("/")[1]) if reference(s) == service_ref)
+        defined = [(rule, n, obj) for _, rule in rules.get(service_ref, ()) for n, obj in _list_subsets(rule)]
+        for name, subset_routes in grouped((route for _, route in routes), lambda route: route.subset).items():
+            definition = next((entry for entry in defined if fields.text(entry[2], "name") == name), None)
+            if definition is not None:
+                yield from _check_empty_subset(case, service, subset_routes[0], *definition)
+            elif any(fields.text(obj, "kind") == "DestinationRule" for obj in mesh):
+                yield _report_undefined_subset(
+                    case, service, subset_routes[0], [fields.text(obj, "name") for _, _, obj in defined]
+                )
 
 
-def _subsets(rule: Object) -> Iterator[tuple[int, Object]]:
+def _list_subsets(rule: Object) -> Iterator[tuple[int, Object]]:
     yield from enumerate(fields.items(rule, "spec", "subsets"))
 
 
-def _rules(case: Case, mesh: list[Object]) -> Iterator[tuple[str, Object]]:
-    """Each DestinationRule with its Service."""
+def _list_destination_rules(case: Case, mesh: list[Object]) -> Iterator[tuple[str, Object]]:
+    """Yield each DestinationRule with the reference of its Service."""
     for rule in mesh:
         host = fields.text(rule, "spec", "host")
-        if fields.text(rule, "kind") == "DestinationRule" and (service := _service(case, rule, host)) is not None:
+        if (
+            fields.text(rule, "kind") == "DestinationRule"
+            and (service := _resolve_service(case, rule, host)) is not None
+        ):
             yield reference(service), rule
 
 
-def _routes(case: Case, mesh: list[Object]) -> Iterator[tuple[str, _Route]]:
-    """Each destination that names a subset, with its Service; not one that gets no requests."""
-    for one in mesh:
-        for protocol in ("http", "tcp", "tls") if fields.text(one, "kind") == "VirtualService" else ():
-            for n, part in enumerate(fields.items(one, "spec", protocol)):
-                for m, to in enumerate(fields.items(part, "route")):
-                    subset = fields.text(to, "destination", "subset")
-                    service = _service(case, one, fields.text(to, "destination", "host")) if subset else None
-                    if service is not None and fields.integer(to, "weight") != 0:
+def _list_subset_routes(case: Case, mesh: list[Object]) -> Iterator[tuple[str, _Route]]:
+    """Yield each subset destination with the reference of its Service, skipping those with weight 0."""
+    for obj in mesh:
+        for protocol in ("http", "tcp", "tls") if fields.text(obj, "kind") == "VirtualService" else ():
+            for n, rule in enumerate(fields.items(obj, "spec", protocol)):
+                for m, target in enumerate(fields.items(rule, "route")):
+                    subset = fields.text(target, "destination", "subset")
+                    service = (
+                        _resolve_service(case, obj, fields.text(target, "destination", "host")) if subset else None
+                    )
+                    if service is not None and fields.integer(target, "weight") != 0:
                         yield (
                             reference(service),
-                            _Route(one, f"spec.{protocol}[{n}].route[{m}].destination", subset, not part.get("match")),
+                            _Route(obj, f"spec.{protocol}[{n}].route[{m}].destination", subset, not rule.get("match")),
                         )
 
 
-def _service(case: Case, source: Object, host: str) -> Object | None:
+def _resolve_service(case: Case, source: Object, host: str) -> Object | None:
     return case.service_at(Address(host, None), fields.namespace(source)) if host else None
 
 
-def _empty(case: Case, service: Object, route: _Route, rule: Object, n: int, subset: Object) -> Iterator[Finding]:
-    wanted = fields.strings(subset, "labels")
-    there = [pod for pod in case.topology.pods_of(service) if fields.text(pod, "status", "phase") == "Running"]
-    if not wanted or not there or any(selects(wanted, fields.strings(p, "metadata", "labels")) for p in there):
+def _check_empty_subset(
+    case: Case, service: Object, route: _Route, rule: Object, n: int, subset: Object
+) -> Iterator[Finding]:
+    selector = fields.strings(subset, "labels")
+    running = [pod for pod in case.topology.pods_of(service) if fields.text(pod, "status", "phase") == "Running"]
+    if not selector or not running or any(selects(selector, fields.strings(p, "metadata", "labels")) for p in running):
         return
-    has = fields.strings(there[0], "metadata", "labels")
-    asked = _written(wanted)
-    found = _written({key: has.get(key, "") for key in wanted if has.get(key) != wanted[key]})
-    behind = behind_service(case, service)
-    who = behind.short if behind is not None else f"Service {fields.name(service)}"
-    yield _finding(
+    labels = fields.strings(running[0], "metadata", "labels")
+    required = _format_labels(selector)
+    actual = _format_labels({key: labels.get(key, "") for key in selector if labels.get(key) != selector[key]})
+    backend = behind_service(case, service)
+    owner = backend.short if backend is not None else f"Service {fields.name(service)}"
+    yield _build_finding(
         case,
         rule,
         service,
-        f"subset {route.subset} of DestinationRule {fields.name(rule)} is empty: it wants the label {asked}, and the "
-        f"pods of {who} have {found}; {_name(route.source)} sends requests there",
-        [citing.of_object(rule, f"spec.subsets[{n}].labels"), citing.of_object(there[0], "metadata.labels")],
+        f"subset {route.subset} of DestinationRule {fields.name(rule)} is empty: it requires the label {required}, "
+        "and the "
+        f"pods of {owner} have {actual}; {_format_name(route.source)} sends requests there",
+        [citing.of_object(rule, f"spec.subsets[{n}].labels"), citing.of_object(running[0], "metadata.labels")],
         route,
         Remedy(
-            f"Give the pods of {who} the label {asked} again, or let subset {route.subset} of "
-            f"DestinationRule {fields.name(rule)} select what they have: {found}.",
-            target=who,
+            f"Restore the label {required} on the pods of {owner}, or change subset {route.subset} of "
+            f"DestinationRule {fields.name(rule)} to match their labels: {actual}.",
+            target=owner,
         ),
     )
 
 
-def _undefined(case: Case, service: Object, route: _Route, defined: list[str]) -> Finding:
-    known = ", ".join(defined[:_SHOWN])
-    has = f"there are {known}" if known else "it has none"
-    return _finding(
+def _report_undefined_subset(case: Case, service: Object, route: _Route, defined: list[str]) -> Finding:
+    names = ", ".join(defined[:_MAX_LISTED_ITEMS])
+    detail = f"the defined subsets are {names}" if names else "the Service has no subsets"
+    return _build_finding(
         case,
         route.source,
         service,
-        f"{_name(route.source)} sends requests to subset {route.subset} of {fields.name(service)}, which no "
-        f"DestinationRule defines: {has}",
+        f"{_format_name(route.source)} sends requests to subset {route.subset} of {fields.name(service)}, which no "
+        f"DestinationRule defines: {detail}",
         [],
         route,
-        f"Define subset {route.subset} in a DestinationRule for {fields.name(service)}, or name one that exists in "
-        f"{_name(route.source)}.",
+        f"Define subset {route.subset} in a DestinationRule for {fields.name(service)}, or use an existing subset in "
+        f"{_format_name(route.source)}.",
     )
 
 
-def _name(source: Object) -> str:
+def _format_name(source: Object) -> str:
     return f"{fields.text(source, 'kind')} {fields.name(source)}"
 
 
-def _written(labels: dict[str, str]) -> str:
-    return ", ".join(f"{key}={value}" if value else f"no {key}" for key, value in list(labels.items())[:_SHOWN])
+def _format_labels(labels: dict[str, str]) -> str:
+    return ", ".join(
+        f"{key}={value}" if value else f"no {key}" for key, value in list(labels.items())[:_MAX_LISTED_ITEMS]
+    )
 
 
-def _finding(
+def _build_finding(
     case: Case,
-    wrong: Object,
+    faulty: Object,
     service: Object,
     summary: str,
-    cited: list[Citation],
+    citations: list[Citation],
     route: _Route,
     remedy: str,
 ) -> Finding:
-    behind = behind_service(case, service)
-    missed = (behind is not None and felt(case, behind)) or unexplained(case)
+    backend = behind_service(case, service)
+    has_impact = (backend is not None and felt(case, backend)) or unexplained(case)
     return of_object(
         Cause.GATEWAY_MISROUTED,
-        wrong,
-        confidence=_FELT if missed else _ALWAYS if route.always else _UNFELT,
+        faulty,
+        confidence=_IMPACT_CONFIDENCE
+        if has_impact
+        else _UNCONDITIONAL_CONFIDENCE
+        if route.always
+        else _NO_IMPACT_CONFIDENCE,
         summary=summary,
-        evidence=[*cited, citing.of_object(route.source, route.path)],
+        evidence=[*citations, citing.of_object(route.source, route.path)],
         facts={"route": fields.name(service), "backend": route.subset, "remedy": remedy},
-        about=[service, behind],
+        about=[service, backend],
     )

@@ -1,7 +1,7 @@
-"""A server tells its clients a short name of its own, which leads nowhere from another namespace.
+"""A server advertises a short name that does not resolve from other namespaces.
 
-Brokers do so (``advertised.listeners`` of Kafka), as do members of Redis, MongoDB and other clusters: the first
-connection holds, and the next one goes to that name.
+Kafka brokers (``advertised.listeners``) and members of Redis, MongoDB and other clusters advertise addresses. The
+bootstrap connection succeeds, and later connections to the advertised name fail.
 """
 
 from __future__ import annotations
@@ -21,40 +21,44 @@ from incident_commander.ports import Object
 
 
 def told_elsewhere(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that was not given the name itself."""
+    """Yield a finding per workload that fails to resolve a short name that is not in its configuration."""
     for workload in case.workloads:
-        given = {setting.address.host for setting in settings(case, workload)}
-        for said in case.complaints[workload.ref]:
-            host = said.address.host
-            service = _elsewhere(case, workload, host) if said.of_name and said.at >= LATELY else None
-            if service is not None and host not in given:
-                yield _finding(case, workload, said, service)
+        configured_hosts = {setting.address.host for setting in settings(case, workload)}
+        for error in case.complaints[workload.ref]:
+            host = error.address.host
+            service = (
+                _find_cross_namespace_service(case, workload, host) if error.of_name and error.at >= LATELY else None
+            )
+            if service is not None and host not in configured_hosts:
+                yield _build_finding(case, workload, error, service)
                 break
 
 
-def _elsewhere(case: Case, workload: Workload, host: str) -> Object | None:
-    """The only Service of that name, which is in another namespace: ``SERVICE`` or ``POD.SERVICE``."""
+def _find_cross_namespace_service(case: Case, workload: Workload, host: str) -> Object | None:
+    """Return the only Service that matches ``SERVICE`` or ``POD.SERVICE``, if it is in another namespace."""
     labels = host.split(".")
     if is_ip(host) or len(labels) > 2 or case.find(kinds.SERVICE, workload.namespace, labels[-1]) is not None:
         return None
-    found = [service for service in case.evidence.of(kinds.SERVICE) if fields.name(service) == labels[-1]]
-    return found[0] if len(found) == 1 else None
+    matches = [service for service in case.evidence.of(kinds.SERVICE) if fields.name(service) == labels[-1]]
+    return matches[0] if len(matches) == 1 else None
 
 
-def _finding(case: Case, workload: Workload, said: Complaint, service: Object) -> Finding:
-    host, there = said.address.host, fields.namespace(service)
-    full = f"{host}.{there}.svc.cluster.local"
+def _build_finding(case: Case, workload: Workload, error: Complaint, service: Object) -> Finding:
+    host, namespace = error.address.host, fields.namespace(service)
+    fqdn = f"{host}.{namespace}.svc.cluster.local"
     return of_workload(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
         case.sick_of(workload),
         confidence=90,
-        summary=f"{workload.ref} was told to call {host}, a short name that is known in namespace {there} alone",
-        evidence=[citing.of_log(said.log, said.line), citing.of_object(service, "metadata.namespace")],
+        summary=f"{workload.ref} was redirected to {host}, a short name that resolves only in namespace {namespace}",
+        evidence=[citing.of_log(error.log, error.line), citing.of_object(service, "metadata.namespace")],
         facts={
             "address": host,
-            "expected": full,
+            "expected": fqdn,
             "problem": "Host",
-            "remedy": f"Have the servers tell their full names, as {full}: advertised.listeners of Kafka, or the like.",
+            "remedy": (
+                f"Make the servers advertise fully qualified names such as {fqdn} (for Kafka: advertised.listeners)."
+            ),
         },
     )

@@ -1,6 +1,6 @@
-"""Wrong addresses that only the log tells: a port that a Service does not offer, or a database that answers others.
+"""Logs reveal a wrong address: a port that the Service does not expose, or a database that other clients reach.
 
-Where the address itself comes from (a Secret, a default in the program) is not to be seen.
+The source of the address, such as a Secret or a built-in default, is not visible.
 """
 
 from __future__ import annotations
@@ -35,93 +35,99 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.SERVICE,), logs=True),
 )
 
-_NO_LINK = phrases("DatabaseNotReached")
+_DATABASE_UNREACHABLE = phrases("DatabaseNotReached")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and Service, and for each workload and database."""
-    cut_off = {w.ref: said for w in case.workloads if (said := _no_link(case, w)) is not None}
+    """Yield a finding per workload and Service or database that it addresses incorrectly."""
+    driver_errors = {w.ref: error for w in case.workloads if (error := _find_driver_error(case, w)) is not None}
     for workload in case.workloads:
-        known = settings(case, workload)
-        yield from _asked_elsewhere(case, workload, known)
-        yield from _no_such_host(case, workload, {s.address.host for s in known})
-        yield from _within(case, workload)
-        if cut_off.keys() == {workload.ref}:
-            yield from _alone(case, workload, cut_off[workload.ref])
+        configured = settings(case, workload)
+        yield from _find_unexposed_ports(case, workload, configured)
+        yield from _find_unknown_hosts(case, workload, {s.address.host for s in configured})
+        yield from _find_localhost_calls(case, workload)
+        if driver_errors.keys() == {workload.ref}:
+            yield from _report_sole_failing_client(case, workload, driver_errors[workload.ref])
 
 
-def _no_link(case: Case, workload: Workload) -> tuple[Log, str] | None:
-    """The last complaint of a database driver that keeps the address to itself, when it goes on until now.
+def _find_driver_error(case: Case, workload: Workload) -> tuple[Log, str] | None:
+    """Return the latest database connection error that omits the address, if it is ongoing.
 
-    Whoever starts before his database complains as well, until it is there.
+    Older errors are ignored because a client that starts before its database logs them too.
     """
     if stores.kind_of(workload):
         return None
-    sick = {fields.name(pod) for pod in case.sick_of(workload) if not pods.ready(pod)}
-    for listened in case.listen_to(workload):
-        log, heard = listened.log, listened.heard(_NO_LINK)
-        late = LATELY if log.pod in sick else NOW
-        if heard and (log.pod in sick if log.previous else listened.recency(heard[-1].last) >= late):
-            return log, heard[-1].line
+    unhealthy = {fields.name(pod) for pod in case.sick_of(workload) if not pods.ready(pod)}
+    for indexed_log in case.listen_to(workload):
+        log, errors = indexed_log.log, indexed_log.heard(_DATABASE_UNREACHABLE)
+        min_recency = LATELY if log.pod in unhealthy else NOW
+        if errors and (log.pod in unhealthy if log.previous else indexed_log.recency(errors[-1].last) >= min_recency):
+            return log, errors[-1].line
     return None
 
 
-def _alone(case: Case, workload: Workload, said: tuple[Log, str]) -> Iterator[Finding]:
-    """The store is well, nobody else complains, and this one does not reach it: then it asks the wrong place."""
+def _report_sole_failing_client(case: Case, workload: Workload, error: tuple[Log, str]) -> Iterator[Finding]:
+    """Report a wrong address for the only client that cannot reach a healthy database."""
     for kind in ("mysql", "postgresql"):
-        for service, store in stores.used_by(case, workload, kind)[:1]:
-            if store is None or not store.ready or (service and meshed(workload) and untold(store, service, None)):
+        for service, database in stores.used_by(case, workload, kind)[:1]:
+            if (
+                database is None
+                or not database.ready
+                or (service and meshed(workload) and untold(database, service, None))
+            ):
                 continue
-            sick = case.sick_of(workload)
+            unhealthy = case.sick_of(workload)
             yield of_workload(
                 Cause.DEPENDENCY_ADDRESS_WRONG,
                 workload,
-                sick,
-                confidence=66 + (6 if sick else 0),
-                summary=f"{workload.ref} does not reach {store.ref}, which is well, and nobody else complains: "
-                "its settings of host and port are the suspects",
-                evidence=[citing.of_log(*said), *([citing.of_object(service, "spec.ports")] if service else [])],
+                unhealthy,
+                confidence=66 + (6 if unhealthy else 0),
+                summary=(
+                    f"{workload.ref} cannot reach {database.ref}, which is healthy and has no other failing clients: "
+                    "its host or port setting is probably wrong"
+                ),
+                evidence=[citing.of_log(*error), *([citing.of_object(service, "spec.ports")] if service else [])],
                 facts={"problem": "Port", "protocol": kind},
             )
 
 
-def _asked_elsewhere(case: Case, workload: Workload, known: Sequence[Setting]) -> Iterator[Finding]:
-    """The log complains about a port of a Service that it does not offer, and the configuration is not to be seen."""
-    seen = {(s.address.host, s.address.port) for s in known}
+def _find_unexposed_ports(case: Case, workload: Workload, configured: Sequence[Setting]) -> Iterator[Finding]:
+    """Yield findings for logged calls to a port that the Service lacks and that no visible setting contains."""
+    seen = {(s.address.host, s.address.port) for s in configured}
     by_service: dict[str, tuple[Object, list[Complaint]]] = {}
-    for complaint in case.complaints[workload.ref]:
-        service = case.service_at(complaint.address, workload.namespace)
-        host, port = complaint.address.host, complaint.address.port
+    for error in case.complaints[workload.ref]:
+        service = case.service_at(error.address, workload.namespace)
+        host, port = error.address.host, error.address.port
         if service is None or port is None or (host, port) in seen:
             continue
-        of_pod = is_ip(host) and host != fields.text(service, "spec", "clusterIP")
-        offered = [] if of_pod or stores.leads_past(case, service, complaint.address) else stores.ports_of(service)
-        if offered and port not in offered and not _shared(case, workload, service, port):
-            by_service.setdefault(reference(service), (service, []))[1].append(complaint)
-    for service, said in by_service.values():
-        port = said[-1].address.port
+        is_pod_ip = is_ip(host) and host != fields.text(service, "spec", "clusterIP")
+        exposed = [] if is_pod_ip or stores.leads_past(case, service, error.address) else stores.ports_of(service)
+        if exposed and port not in exposed and not _is_port_used_by_others(case, workload, service, port):
+            by_service.setdefault(reference(service), (service, []))[1].append(error)
+    for service, errors in by_service.values():
+        port = errors[-1].address.port
         if (workload, port) in left_at_port(case, service):
             continue
         ports = ", ".join(map(str, stores.ports_of(service)[:4]))
-        address = f"{said[-1].address.host}:{port}"
-        evidence = [*(citing.of_log(c.log, c.line) for c in said[-2:]), citing.of_object(service, "spec.ports")]
-        words = f"asks Service {fields.name(service)} for port {port}, but it offers {ports}"
+        address = f"{errors[-1].address.host}:{port}"
+        evidence = [*(citing.of_log(c.log, c.line) for c in errors[-2:]), citing.of_object(service, "spec.ports")]
+        problem = f"calls Service {fields.name(service)} on port {port}, but the Service exposes {ports}"
         facts = {"problem": "Port", "protocol": stores.kind_of_service(case, service)}
-        sure = 86 if case.sick_of(workload) else 80
-        yield _elsewhere(case, workload, words, address, ports, sure, evidence, facts)
+        confidence = 86 if case.sick_of(workload) else 80
+        yield _build_finding(case, workload, problem, address, ports, confidence, evidence, facts)
 
 
-def _elsewhere(
+def _build_finding(
     case: Case,
     workload: Workload,
-    words: str,
+    problem: str,
     address: str,
     expected: str,
     confidence: int,
     evidence: list[Citation],
     facts: dict[str, str],
 ) -> Finding:
-    """Of a gateway, whose addresses are those of its routes, its route is what is wrong."""
+    """Report a wrong address, or a wrong route if the workload is a gateway."""
     gateway = passes_on(case, workload) and not facts["protocol"]
     route = {"backend": address, "expected": expected}
     return of_workload(
@@ -129,76 +135,84 @@ def _elsewhere(
         workload,
         case.sick_of(workload),
         confidence=confidence,
-        summary=f"{workload.ref} {words}",
+        summary=f"{workload.ref} {problem}",
         evidence=evidence,
         facts=route if gateway else {"address": address, "expected": expected, **facts},
     )
 
 
-def _no_such_host(case: Case, workload: Workload, known: set[str]) -> Iterator[Finding]:
-    """The log asks until now for a name that no Service has.
+def _find_unknown_hosts(case: Case, workload: Workload, configured_hosts: set[str]) -> Iterator[Finding]:
+    """Yield findings for ongoing lookups of a name that no Service has.
 
-    It counts when it is close to one, when a gateway routes to it, or when a pod does not start before it answers.
+    The name must resemble a Service, be a gateway's route target, or block an init container.
     """
-    place = workload.namespace
-    names = [fields.name(s) for s in case.services(place)]
+    namespace = workload.namespace
+    names = [fields.name(s) for s in case.services(namespace)]
     if not names:
         return
-    lost: dict[str, list[Complaint]] = {}
-    for complaint in case.complaints[workload.ref]:
-        host = complaint.address.host
-        here = in_cluster(host, place) and not is_ip(host) and host not in known
-        if here and complaint.of_name and case.service_at(complaint.address, place) is None:
-            lost.setdefault(host.split(".")[0], []).append(complaint)
-    for name, said in lost.items():
-        close = nearest(name, names)
+    unresolved: dict[str, list[Complaint]] = {}
+    for error in case.complaints[workload.ref]:
+        host = error.address.host
+        is_candidate = in_cluster(host, namespace) and not is_ip(host) and host not in configured_hosts
+        if is_candidate and error.of_name and case.service_at(error.address, namespace) is None:
+            unresolved.setdefault(host.split(".")[0], []).append(error)
+    for name, errors in unresolved.items():
+        closest = nearest(name, names)
         exists = any(w.name == name for w in case.workloads)
-        missed = close or (passes_on(case, workload) and len(said) > 1) or _held_up(workload, said)
-        if exists or max(c.at for c in said) < LATELY or not missed:
+        is_relevant = (
+            closest or (passes_on(case, workload) and len(errors) > 1) or _blocks_init_container(workload, errors)
+        )
+        if exists or max(c.at for c in errors) < LATELY or not is_relevant:
             continue
-        sick = case.sick_of(workload)
-        if not sick and all(TELEMETRY.search(c.line) for c in said):
+        unhealthy = case.sick_of(workload)
+        if not unhealthy and all(TELEMETRY.search(c.line) for c in errors):
             continue
-        tail = f" ({close} would be close)" if close else ""
-        evidence = [citing.of_log(c.log, c.line) for c in said[-3:]]
+        hint = f" (closest match: {closest})" if closest else ""
+        evidence = [citing.of_log(c.log, c.line) for c in errors[-3:]]
         facts = {"problem": "Host", "protocol": ""}
-        words = f"asks for {name}, which is no Service here{tail}"
-        yield _elsewhere(case, workload, words, name, close, 78 if sick else 72, evidence, facts)
+        problem = f"looks up {name}, which is not a Service in its namespace{hint}"
+        yield _build_finding(case, workload, problem, name, closest, 78 if unhealthy else 72, evidence, facts)
 
 
-def _within(case: Case, workload: Workload) -> Iterator[Finding]:
-    """It looks for somebody else's port in its own pod, as programs do that were given no address.
+def _find_localhost_calls(case: Case, workload: Workload) -> Iterator[Finding]:
+    """Yield findings for calls to another Service's port on localhost, the usual default for an unset address.
 
-    Where there is another container, that may be a proxy.
+    Pods with several containers are skipped because one may be a proxy.
     """
     for pod in workload.living[:1]:
-        alone = [c.spec for c in pods.containers(pod)]
-        own = {fields.integer(p, "containerPort") for spec in alone for p in fields.items(spec, "ports")}
-        for log in case.logs(pod) if len(alone) == 1 else ():
-            listened = case.listen(log)
-            heard = [(r, match) for r in listened.heard(_ITSELF) if (match := _ITSELF.search(r.line)) is not None]
-            refused = [(r, p) for r, match in heard if (p := int(match["port"])) not in own and is_trouble(r.line)]
-            if sum(r.count for r, _ in refused) < OFTEN or max(listened.recency(r.last) for r, _ in refused) < NOW:
+        specs = [c.spec for c in pods.containers(pod)]
+        declared = {fields.integer(p, "containerPort") for spec in specs for p in fields.items(spec, "ports")}
+        for log in case.logs(pod) if len(specs) == 1 else ():
+            indexed_log = case.listen(log)
+            matches = [
+                (r, match) for r in indexed_log.heard(_LOCALHOST) if (match := _LOCALHOST.search(r.line)) is not None
+            ]
+            refused = [
+                (r, p) for r, match in matches if (p := int(match["port"])) not in declared and is_trouble(r.line)
+            ]
+            if sum(r.count for r, _ in refused) < OFTEN or max(indexed_log.recency(r.last) for r, _ in refused) < NOW:
                 continue
-            remark, port = refused[-1]
-            offering = [
+            line_group, port = refused[-1]
+            exposing = [
                 s
                 for s in case.services(workload.namespace)
                 if stores.behind_service(case, s) not in (None, workload) and port in stores.ports_of(s)
             ]
-            if offering:
-                service = fields.name(offering[0])
-                words = f"looks for port {port} in its own pod, where nobody listens; Service {service} offers it"
-                facts = {"problem": "Host", "protocol": stores.kind_of_service(case, offering[0])}
-                said = [citing.of_log(log, remark.line)]
-                yield _elsewhere(case, workload, words, f"localhost:{port}", service, 80, said, facts)
+            if exposing:
+                service = fields.name(exposing[0])
+                problem = (
+                    f"calls port {port} on localhost, where no process listens; Service {service} exposes that port"
+                )
+                facts = {"problem": "Host", "protocol": stores.kind_of_service(case, exposing[0])}
+                citations = [citing.of_log(log, line_group.line)]
+                yield _build_finding(case, workload, problem, f"localhost:{port}", service, 80, citations, facts)
 
 
-_ITSELF = Phrases([r"(?:localhost|127\.0\.0\.1)(?:/127\.0\.0\.1)?(?::|', port=)(?P<port>\d{2,5})\b"])
+_LOCALHOST = Phrases([r"(?:localhost|127\.0\.0\.1)(?:/127\.0\.0\.1)?(?::|', port=)(?P<port>\d{2,5})\b"])
 
 
-def _held_up(workload: Workload, said: Sequence[Complaint]) -> bool:
-    """Whether an init container that has not ended says it: what comes after it waits for the name."""
+def _blocks_init_container(workload: Workload, errors: Sequence[Complaint]) -> bool:
+    """Return True if the errors come from an unfinished init container, which blocks the pod's startup."""
     waiting = {
         (fields.name(pod), container.name)
         for pod in workload.living
@@ -206,11 +220,11 @@ def _held_up(workload: Workload, said: Sequence[Complaint]) -> bool:
         if container.init and container.status
         if fields.integer(container.status, "state", "terminated", "exitCode") != 0
     }
-    return any((c.log.pod, c.log.container) in waiting for c in said)
+    return any((c.log.pod, c.log.container) in waiting for c in errors)
 
 
-def _shared(case: Case, workload: Workload, service: Object, port: int) -> bool:
-    """Whether other callers ask for the same port: then it is the Service that changed."""
-    given = ports_given(case, service)
-    said = ((w, complaint.address.port) for w, complaint in case.complaints_about.get(reference(service), ()))
-    return any(asked == port and w is not workload for w, asked in (*given, *said))
+def _is_port_used_by_others(case: Case, workload: Workload, service: Object, port: int) -> bool:
+    """Return True if other clients use the same port, which suggests that the Service changed."""
+    configured = ports_given(case, service)
+    logged = ((w, error.address.port) for w, error in case.complaints_about.get(reference(service), ()))
+    return any(requested == port and w is not workload for w, requested in (*configured, *logged))

@@ -1,4 +1,4 @@
-"""An address from outside that a probe asks in vain: no Ingress has its host and path any more."""
+"""An external probe fails because no Ingress serves its host and path any more."""
 
 from __future__ import annotations
 
@@ -14,72 +14,85 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.authors import last_edit, tool
 from incident_commander.ports import Object
 
-_NEW = timedelta(days=1)
-_LABELS = ("instance", "target", "url")
-"""Under which exporters name what they probe."""
-_SURE = 84
+_MAX_EDIT_AGE = timedelta(days=1)
+_URL_LABELS = ("instance", "target", "url")
+"""Alert labels in which exporters put the probed URL."""
+_CONFIDENCE = 84
 
 
 def unrouted(case: Case) -> Iterator[Finding]:
-    """One finding for each alert about an address that the only Ingress changed lately may have served."""
-    known = [(ingress, _hosts(ingress)) for ingress in case.evidence.of(kinds.INGRESS)]
+    """Yield a finding per alert about an unserved URL, if exactly one recently edited Ingress may have served it."""
+    ingresses = [(ingress, _list_hosts(ingress)) for ingress in case.evidence.of(kinds.INGRESS)]
     for alert in case.alerts:
-        asked = next((url for label in _LABELS if (url := _url(alert.labels.get(label, ""))) is not None), None)
-        if asked is None or not any(asked.hostname in hosts for _, hosts in known):
-            continue  # none of this cluster's
-        if any(_serves(ingress, asked) for ingress, _ in known):
+        probed = next(
+            (url for label in _URL_LABELS if (url := _parse_url(alert.labels.get(label, ""))) is not None), None
+        )
+        if probed is None or not any(probed.hostname in hosts for _, hosts in ingresses):
+            continue  # not a host of this cluster
+        if any(_serves_url(ingress, probed) for ingress, _ in ingresses):
             continue
-        changed = [ingress for ingress, hosts in known if asked.hostname not in hosts and _edited(case, ingress)]
+        changed = [
+            ingress
+            for ingress, hosts in ingresses
+            if probed.hostname not in hosts and _is_recently_edited(case, ingress)
+        ]
         if len(changed) == 1:
-            yield _finding(changed[0], asked)
+            yield _build_finding(changed[0], probed)
 
 
-def _url(text: str) -> SplitResult | None:
+def _parse_url(text: str) -> SplitResult | None:
     try:
-        found = urlsplit(text)
+        url = urlsplit(text)
     except ValueError:
         return None
-    return found if found.scheme in ("http", "https") and found.hostname else None
+    return url if url.scheme in ("http", "https") and url.hostname else None
 
 
-def _hosts(ingress: Object) -> list[str]:
+def _list_hosts(ingress: Object) -> list[str]:
     return [fields.text(rule, "host") for rule in fields.items(ingress, "spec", "rules")]
 
 
-def _serves(ingress: Object, asked: SplitResult) -> bool:
-    """By host and path; expressions of a path are taken to fit."""
+def _serves_url(ingress: Object, url: SplitResult) -> bool:
+    """Return True if the Ingress matches the URL's host and path. Regex paths are assumed to match."""
     for rule in fields.items(ingress, "spec", "rules"):
         host = fields.text(rule, "host")
-        if host not in ("", asked.hostname) and not (host.startswith("*.") and str(asked.hostname).endswith(host[1:])):
+        if host not in ("", url.hostname) and not (host.startswith("*.") and str(url.hostname).endswith(host[1:])):
             continue
         for path in fields.items(rule, "http", "paths"):
-            written = fields.text(path, "path") or "/"
-            if (asked.path or "/").startswith(written.rstrip("/") or "/") or not written.replace("/", "").isalnum():
+            prefix = fields.text(path, "path") or "/"
+            if (url.path or "/").startswith(prefix.rstrip("/") or "/") or not prefix.replace("/", "").isalnum():
                 return True
     return bool(fields.mapping(ingress, "spec", "defaultBackend"))
 
 
-def _edited(case: Case, ingress: Object) -> bool:
-    edit, made = last_edit(ingress), fields.created(ingress)
-    return edit is not None and case.now - edit.at < _NEW and made is not None and edit.at - made > timedelta(minutes=1)
+def _is_recently_edited(case: Case, ingress: Object) -> bool:
+    edit, created_at = last_edit(ingress), fields.created(ingress)
+    return (
+        edit is not None
+        and case.now - edit.at < _MAX_EDIT_AGE
+        and created_at is not None
+        and edit.at - created_at > timedelta(minutes=1)
+    )
 
 
-def _finding(ingress: Object, asked: SplitResult) -> Finding:
+def _build_finding(ingress: Object, url: SplitResult) -> Finding:
     name, edit = fields.name(ingress), last_edit(ingress)
-    hosts = ", ".join(_hosts(ingress)) or "no host"
-    by = f", since {tool(edit.by)} changed it at {edit.at:%H:%M} UTC" if edit is not None else ""
+    hosts = ", ".join(_list_hosts(ingress)) or "no host"
+    edit_note = f", since {tool(edit.by)} changed it at {edit.at:%H:%M} UTC" if edit is not None else ""
     return of_object(
         Cause.GATEWAY_MISROUTED,
         ingress,
-        confidence=_SURE,
-        summary=f"no Ingress serves {asked.geturl()}: {name} is for {hosts}{by}",
+        confidence=_CONFIDENCE,
+        summary=f"no Ingress serves {url.geturl()}: {name} serves {hosts}{edit_note}",
         evidence=[
             citing.of_object(ingress, "spec.rules"),
             *([citing.of_object(ingress, "metadata.managedFields")] if edit is not None else []),
         ],
         facts={
-            "route": asked.geturl(),
-            "remedy": f"If Ingress {name} served it before, put host {asked.hostname} back into its rules; else give "
-            "that address an Ingress.",
+            "route": url.geturl(),
+            "remedy": (
+                f"If Ingress {name} served this URL before, restore host {url.hostname} in its rules. Otherwise "
+                "create an Ingress for the URL."
+            ),
         },
     )

@@ -1,10 +1,10 @@
-"""Services whose kind does something else than their fields seem to say, and callers who feel it.
+"""Service types and options whose surprising behaviour makes clients fail.
 
-- Headless ones translate no ports: callers reach the pods themselves.
+- Headless Services do not map ports: clients connect directly to the pods.
   https://kubernetes.io/docs/concepts/services-networking/service/#headless-services
-- ``ExternalName`` is a name, also where it looks like an address.
+- ``ExternalName`` is always a DNS name, even if it looks like an IP address.
   https://kubernetes.io/docs/concepts/services-networking/service/#externalname
-- With ``internalTrafficPolicy: Local`` only pods on the caller's own node answer.
+- With ``internalTrafficPolicy: Local`` only pods on the caller's own node receive traffic.
   https://kubernetes.io/docs/concepts/services-networking/service-traffic-policy/
 """
 
@@ -23,78 +23,84 @@ from incident_commander.evidence.addresses import Complaint, is_ip
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
-_SURE = 90
+_CONFIDENCE = 90
 Heard = Sequence[tuple[Workload, Complaint]]
 
 
 def untranslated(case: Case) -> Iterator[Finding]:
-    """One finding for each that callers complain about."""
+    """Yield a finding per Service whose type or traffic policy explains its clients' errors."""
     for service in case.evidence.of(kinds.SERVICE):
-        heard = case.complaints_about.get(reference(service), ())
-        if not heard:
+        errors = case.complaints_about.get(reference(service), ())
+        if not errors:
             continue
-        named = fields.text(service, "spec", "externalName")
+        external_name = fields.text(service, "spec", "externalName")
         if fields.text(service, "spec", "type") == "ExternalName":
-            if is_ip(named):
-                yield _address(service, named, heard)
+            if is_ip(external_name):
+                yield _report_ip_external_name(service, external_name, errors)
         elif fields.text(service, "spec", "clusterIP") == "None":
-            yield from _headless(service, heard)
+            yield from _check_headless_ports(service, errors)
         elif fields.text(service, "spec", "internalTrafficPolicy") == "Local":
-            yield from _local(case, service, heard)
+            yield from _check_local_traffic_policy(case, service, errors)
 
 
-def _address(service: Object, named: str, heard: Heard) -> Finding:
+def _report_ip_external_name(service: Object, external_name: str, errors: Heard) -> Finding:
     name = fields.name(service)
-    return _finding(
+    return _build_finding(
         service,
         "spec.externalName",
-        f"leads to the name {named}, which is an address and no name: nobody resolves it",
+        f"has the IP address {external_name} as its externalName: it is treated as a DNS name and does not resolve",
         Remedy(
-            f"Take externalName and type out of Service {name}, and give it an EndpointSlice with the address {named}.",
+            f"Remove externalName and type from Service {name}, and give it an EndpointSlice with the address "
+            f"{external_name}.",
             target=f"Service/{name}",
         ),
-        heard,
+        errors,
     )
 
 
-def _headless(service: Object, heard: Heard) -> Iterator[Finding]:
+def _check_headless_ports(service: Object, errors: Heard) -> Iterator[Finding]:
     for n, port in enumerate(fields.items(service, "spec", "ports")):
-        asked, target = fields.integer(port, "port"), fields.integer(port, "targetPort")
-        callers = [(w, c) for w, c in heard if not c.of_name and not is_ip(c.address.host) and c.address.port == asked]
-        if target is not None and target != asked and callers:
-            words = f"is headless, so that callers of port {asked} reach no {target}: it translates no ports"
+        number, target = fields.integer(port, "port"), fields.integer(port, "targetPort")
+        callers = [
+            (w, c) for w, c in errors if not c.of_name and not is_ip(c.address.host) and c.address.port == number
+        ]
+        if target is not None and target != number and callers:
+            problem = (
+                f"is headless, so clients of port {number} do not reach port {target}: headless Services do not map "
+                "ports"
+            )
             remedy = (
-                f"Call port {target} of {fields.name(service)}, or give it an address of its own (without clusterIP: "
+                f"Call port {target} of {fields.name(service)}, or give the Service a cluster IP (remove clusterIP: "
                 "None)."
             )
-            yield _finding(service, f"spec.ports[{n}]", words, remedy, callers)
+            yield _build_finding(service, f"spec.ports[{n}]", problem, remedy, callers)
 
 
-def _local(case: Case, service: Object, heard: Heard) -> Iterator[Finding]:
-    having = {fields.text(pod, "spec", "nodeName") for pod in case.topology.pods_of(service)}
+def _check_local_traffic_policy(case: Case, service: Object, errors: Heard) -> Iterator[Finding]:
+    backend_nodes = {fields.text(pod, "spec", "nodeName") for pod in case.topology.pods_of(service)}
     callers = [
         (w, c)
-        for w, c in heard
-        if any(fields.text(p, "spec", "nodeName") not in having for p in w.living) and not c.of_name
+        for w, c in errors
+        if any(fields.text(p, "spec", "nodeName") not in backend_nodes for p in w.living) and not c.of_name
     ]
-    if having and callers:
-        words = "answers only on nodes that have a pod of its own (internalTrafficPolicy: Local)"
+    if backend_nodes and callers:
+        problem = "is reachable only from nodes that run one of its pods (internalTrafficPolicy: Local)"
         remedy = Remedy(
             f"Set internalTrafficPolicy: Cluster in Service {fields.name(service)}, or run a pod "
             "on every node that calls it.",
             target=f"Service/{fields.name(service)}",
         )
-        yield _finding(service, "spec.internalTrafficPolicy", words, remedy, callers)
+        yield _build_finding(service, "spec.internalTrafficPolicy", problem, remedy, callers)
 
 
-def _finding(service: Object, path: str, words: str, remedy: str, heard: Heard) -> Finding:
+def _build_finding(service: Object, path: str, problem: str, remedy: str, errors: Heard) -> Finding:
     first = next((p for p in fields.items(service, "spec", "ports")), {})
     return of_object(
         Cause.SERVICE_WRONG_PORT,
         service,
-        confidence=_SURE,
-        summary=f"Service {fields.name(service)} {words}",
-        evidence=(citing.of_object(service, path), *(citing.of_log(c.log, c.line) for _, c in heard[:3])),
+        confidence=_CONFIDENCE,
+        summary=f"Service {fields.name(service)} {problem}",
+        evidence=(citing.of_object(service, path), *(citing.of_log(c.log, c.line) for _, c in errors[:3])),
         facts={"service": fields.name(service), "port": str(first.get("port", "")), "remedy": remedy},
-        about=[w for w, _ in heard],
+        about=[w for w, _ in errors],
     )

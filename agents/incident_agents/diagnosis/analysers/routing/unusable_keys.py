@@ -1,6 +1,6 @@
-"""The Secret of an Ingress exists, and its controller cannot use it.
+"""The TLS Secret of an Ingress exists, but the ingress controller cannot use it.
 
-It says why once, as it reads the Secret; from then on only that it has no certificate.
+The controller logs the reason once, when it loads the Secret. Later lines only report a missing certificate.
 """
 
 from __future__ import annotations
@@ -24,59 +24,63 @@ from incident_commander.evidence.logs.transcript import LATELY, Listened
 from incident_commander.ports import Object
 
 _UNUSABLE = phrases("KeyUnusable")
-_NAME = re.compile(r"(?<![\w./-])[a-z0-9][a-z0-9-]{0,62}/[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?")
-_BESIDE = (0, -1, 1, -2, 2)
-"""Lines that may name the Secret, the likeliest first."""
-_LAST = 20
-"""Times that the same was said."""
-_SURE = 82
-_HEADLINE = 200
+_NAMESPACED_NAME = re.compile(r"(?<![\w./-])[a-z0-9][a-z0-9-]{0,62}/[a-z0-9](?:[a-z0-9.-]{0,251}[a-z0-9])?")
+_LINE_OFFSETS = (0, -1, 1, -2, 2)
+"""Offsets from the error to lines that may name the Secret, most likely first."""
+_MAX_OCCURRENCES = 20
+"""How many of the latest occurrences of an error are checked."""
+_CONFIDENCE = 82
+_MAX_QUOTE_LENGTH = 200
 _REMEDY = Remedy(
-    "Create Secret {name} again, with a certificate and the key that belongs to it, both as PEM; "
-    "in tls.crt its own certificate comes first, then the chain.",
+    "Recreate Secret {name} with a PEM certificate and its matching PEM key. In tls.crt, put the leaf certificate "
+    "first, then the chain.",
     target="Secret/{name}",
     creates_target=True,
 )
 
 
 def unusable_keys(case: Case) -> Iterator[Finding]:
-    """One finding for each Secret that is complained of until now."""
-    used = {
+    """Yield a finding per TLS Secret for which the controller still logs errors."""
+    ingress_by_secret = {
         f"{fields.namespace(ingress)}/{name}": ingress
         for ingress in case.evidence.of(kinds.INGRESS)
         for tls in fields.items(ingress, "spec", "tls")
         if (name := fields.text(tls, "secretName"))
         and not lacks(case.evidence, kinds.SECRET, fields.namespace(ingress), name)
     }
-    for workload in case.workloads if used else ():
-        for listened in case.listen_to(workload):
-            lines = listened.log.lines
-            for place in (place for remark in listened.heard(_UNUSABLE) for place in remark.places[-_LAST:]):
-                beside = (lines[place + by] for by in _BESIDE if 0 <= place + by < len(lines))
-                secret = next((name for line in beside for name in _NAME.findall(line)), "")
-                if secret in used and (still := _complaint(listened, secret)):
-                    yield _finding(case, workload, used.pop(secret), secret, listened, (lines[place], still))
+    for workload in case.workloads if ingress_by_secret else ():
+        for indexed_log in case.listen_to(workload):
+            lines = indexed_log.log.lines
+            for index in (
+                index for line_group in indexed_log.heard(_UNUSABLE) for index in line_group.places[-_MAX_OCCURRENCES:]
+            ):
+                nearby = (lines[index + offset] for offset in _LINE_OFFSETS if 0 <= index + offset < len(lines))
+                secret = next((name for line in nearby for name in _NAMESPACED_NAME.findall(line)), "")
+                if secret in ingress_by_secret and (warning := _find_recent_warning(indexed_log, secret)):
+                    yield _build_finding(
+                        case, workload, ingress_by_secret.pop(secret), secret, indexed_log, (lines[index], warning)
+                    )
 
 
-def _complaint(listened: Listened, secret: str) -> str:
-    """The last thing that is said of it, if that is one, and not long ago."""
-    lines = listened.log.lines
-    last = max(n for n, line in enumerate(lines) if secret in line and secret in _NAME.findall(line))
+def _find_recent_warning(indexed_log: Listened, secret: str) -> str:
+    """Return the last line that mentions the Secret if it is a recent warning or error, otherwise an empty string."""
+    lines = indexed_log.log.lines
+    last = max(n for n, line in enumerate(lines) if secret in line and secret in _NAMESPACED_NAME.findall(line))
     warns = level_of(lines[last].encode("utf-8", "replace")) >= Level.WARN
-    return lines[last] if warns and listened.recency(last) >= LATELY else ""
+    return lines[last] if warns and indexed_log.recency(last) >= LATELY else ""
 
 
-def _finding(
-    case: Case, controller: Workload, ingress: Object, secret: str, listened: Listened, said: tuple[str, str]
+def _build_finding(
+    case: Case, controller: Workload, ingress: Object, secret: str, indexed_log: Listened, lines: tuple[str, str]
 ) -> Finding:
-    place, _, name = secret.partition("/")
+    namespace, _, name = secret.partition("/")
     return of_object(
         Cause.TLS_CERTIFICATE_INVALID,
-        case.find(kinds.SECRET, place, name) or ingress,
-        confidence=_SURE,
+        case.find(kinds.SECRET, namespace, name) or ingress,
+        confidence=_CONFIDENCE,
         summary=f"{controller.ref} cannot use Secret {name} of Ingress {fields.name(ingress)}: "
-        f"{gist(said[0], _HEADLINE)}",
-        evidence=[citing.of_log(listened.log, line) for line in dict.fromkeys(said)],
+        f"{gist(lines[0], _MAX_QUOTE_LENGTH)}",
+        evidence=[citing.of_log(indexed_log.log, line) for line in dict.fromkeys(lines)],
         facts={"remedy": _REMEDY.format(name=name)},
         about=(ingress, controller),
     )

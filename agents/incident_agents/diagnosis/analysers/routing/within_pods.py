@@ -1,4 +1,4 @@
-"""A container is refused at its own pod's address 127.0.0.1: its neighbour listens elsewhere, or it has none."""
+"""Connections to localhost are refused because no container in the pod listens on that address and port."""
 
 from __future__ import annotations
 
@@ -16,90 +16,105 @@ from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.logs.transcript import NOW
 from incident_commander.ports import Object
 
-_ASKED = re.compile(r"(?:127\.0\.0\.1|localhost|\[::1\]):(?P<port>\d{2,5})\b")
+_LOCALHOST = re.compile(r"(?:127\.0\.0\.1|localhost|\[::1\]):(?P<port>\d{2,5})\b")
 _REFUSED = phrases("ConnectionRefused")
-_EVERYWHERE = ("127.0.0.1", "localhost", "0.0.0.0")
-_OFTEN = 3
+_LOCALLY_REACHABLE_HOSTS = ("127.0.0.1", "localhost", "0.0.0.0")
+_MIN_ERRORS = 3
 
 
 def refused_within(case: Case) -> Iterator[Finding]:
-    """One finding for each workload of which one container does not reach another, again and again."""
+    """Yield a finding per workload whose connections to localhost are refused."""
     for workload in case.workloads:
         for pod in workload.ready:
-            found = next((one for log in case.logs(pod) if (one := _judged(case, workload, pod, log))), None)
-            if found is not None:
-                yield found
+            finding = next(
+                (result for log in case.logs(pod) if (result := _check_sibling_containers(case, workload, pod, log))),
+                None,
+            )
+            if finding is not None:
+                yield finding
                 break
         for pod in case.sick_of(workload)[:1]:
-            yield from _astray(case, workload, pod)
+            yield from _find_misdirected_call(case, workload, pod)
 
 
-def _astray(case: Case, workload: Workload, pod: Object) -> Iterator[Finding]:
-    """A program that looks in its own pod for what a Service offers: where it was written all was on one machine."""
+def _find_misdirected_call(case: Case, workload: Workload, pod: Object) -> Iterator[Finding]:
+    """Detect a call to localhost for a port that a Service exposes, a common leftover from local development."""
     served = {
         fields.integer(port, "containerPort")
-        for one in pods.containers(pod)
-        for port in fields.items(one.spec, "ports")
+        for container in pods.containers(pod)
+        for port in fields.items(container.spec, "ports")
     }
     for log in case.logs(pod):
-        said = [r for r in case.listen(log).heard(_REFUSED) if _ASKED.search(r.line)]
-        port = next((int(found["port"]) for r in said[-1:] if (found := _ASKED.search(r.line)) is not None), None)
-        offering = [s for s in case.services(workload.namespace) if port in ports_of(s)]
-        behind = {w.ref for s in offering if (w := behind_service(case, s)) is not None} - {workload.ref}
-        if port is None or port in served or len(behind) != 1:
+        errors = [r for r in case.listen(log).heard(_REFUSED) if _LOCALHOST.search(r.line)]
+        port = next((int(match["port"]) for r in errors[-1:] if (match := _LOCALHOST.search(r.line)) is not None), None)
+        exposing = [s for s in case.services(workload.namespace) if port in ports_of(s)]
+        backends = {w.ref for s in exposing if (w := behind_service(case, s)) is not None} - {workload.ref}
+        if port is None or port in served or len(backends) != 1:
             continue
-        name = f"{fields.name(offering[0])}:{port}"
+        name = f"{fields.name(exposing[0])}:{port}"
         yield of_workload(
             Cause.DEPENDENCY_ADDRESS_WRONG,
             workload,
             [pod],
             log.container,
             confidence=86,
-            summary=f"{workload.ref} looks for port {port} in its own pod (localhost), where nobody listens: "
-            f"{name} is that of a Service",
-            evidence=[citing.of_log(log, said[-1].line), citing.of_object(offering[0], "spec.ports")],
+            summary=(
+                f"{workload.ref} calls port {port} on localhost, where no process listens: Service {name} exposes "
+                "that port"
+            ),
+            evidence=[citing.of_log(log, errors[-1].line), citing.of_object(exposing[0], "spec.ports")],
             facts={
                 "address": f"localhost:{port}",
                 "expected": name,
                 "problem": "Host",
-                "remedy": f"Name Service {name} instead of localhost in its settings: localhost is the pod itself.",
+                "remedy": (
+                    f"Configure the application with Service {name} instead of localhost, which is the pod itself."
+                ),
             },
         )
         return
 
 
-def _judged(case: Case, workload: Workload, pod: Object, asking: Log) -> Finding | None:
-    listened = case.listen(asking)
-    said = [r for r in listened.heard(_REFUSED) if _ASKED.search(r.line) and listened.recency(r.last) >= NOW]
-    if sum(remark.count for remark in said) < _OFTEN:
+def _check_sibling_containers(case: Case, workload: Workload, pod: Object, client_log: Log) -> Finding | None:
+    indexed_log = case.listen(client_log)
+    errors = [
+        r for r in indexed_log.heard(_REFUSED) if _LOCALHOST.search(r.line) and indexed_log.recency(r.last) >= NOW
+    ]
+    if sum(line_group.count for line_group in errors) < _MIN_ERRORS:
         return None
-    port = next(found["port"] for remark in said if (found := _ASKED.search(remark.line)) is not None)
+    port = next(match["port"] for line_group in errors if (match := _LOCALHOST.search(line_group.line)) is not None)
     for log in case.logs(pod):
-        heard = _elsewhere(log, port) if log.container != asking.container and not log.previous else None
-        if heard is not None:
+        bind_line = (
+            _find_other_bind_address(log, port) if log.container != client_log.container and not log.previous else None
+        )
+        if bind_line is not None:
             return of_workload(
                 Cause.APPLICATION_ERROR,
                 workload,
                 [pod],
                 log.container,
                 confidence=80,
-                summary=f"container {asking.container} asks 127.0.0.1:{port} of its own pod, and {log.container} does "
-                f"not listen there, but at another address alone: {heard.strip()}",
-                evidence=[citing.of_log(asking, said[-1].line), citing.of_log(log, heard)],
+                summary=(
+                    f"container {client_log.container} calls 127.0.0.1:{port}, but {log.container} in the same pod "
+                    f"listens only on another address: {bind_line.strip()}"
+                ),
+                evidence=[citing.of_log(client_log, errors[-1].line), citing.of_log(log, bind_line)],
                 facts={
-                    "remedy": f"Let {log.container} listen on every address (0.0.0.0): by a flag or variable such as "
-                    "--host or HOST; Next.js takes HOSTNAME, which Kubernetes sets to the pod's name."
+                    "remedy": (
+                        f"Make {log.container} listen on all interfaces (0.0.0.0) with a flag or variable such as "
+                        "--host or HOST. Next.js uses HOSTNAME, which Kubernetes sets to the pod's name."
+                    )
                 },
             )
     return None
 
 
-def _elsewhere(log: Log, port: str) -> str | None:
-    """Where it says that it listens at the port, and names another address than those that all have."""
+def _find_other_bind_address(log: Log, port: str) -> str | None:
+    """Return a log line that shows the port bound to an address other than loopback or 0.0.0.0."""
     for line in log.lines:
-        found = re.search(
+        match = re.search(
             rf"(?i)(?:listen|local|network|running|started|serving).{{0,60}}?//(?P<host>[\w.-]+):{port}\b", line
         )
-        if found is not None and found["host"] not in _EVERYWHERE:
+        if match is not None and match["host"] not in _LOCALLY_REACHABLE_HOSTS:
             return line
     return None

@@ -1,1 +1,1 @@
-"""Databases, caches and brokers."""
+"""Analysers for databases, caches and brokers."""

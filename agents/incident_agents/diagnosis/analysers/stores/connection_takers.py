@@ -1,4 +1,4 @@
-"""Who takes the connections of a database: who raised his pool, who has more pods, or whom its exporter names."""
+"""Attribution of exhausted database connections to a client, by pool size, replica count or exporter metrics."""
 
 from __future__ import annotations
 
@@ -16,29 +16,31 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 
-_POOL = re.compile(r"pool|conn", re.IGNORECASE)
-_IN_VAIN = "a restart of those who get none, or more replicas of anybody"
+_POOL_SETTING = re.compile(r"pool|conn", re.IGNORECASE)
+_AVOID = "restarting the refused clients, or adding replicas to any client"
 
 
 def with_taker(case: Case, finding: Finding, store: Workload | None) -> Finding:
-    """The finding about whoever began to take more, right before the others got none."""
+    """Attribute a connection exhaustion finding to the client whose usage grew just before it."""
     if finding.cause is not Cause.DATABASE_CONNECTIONS_EXHAUSTED or store is None:
         return finding
-    known = [w for w in case.workloads if store.ref in calls(case).get(w.ref, ())]
-    # The address of a database often stands in a Secret, which is not read.
-    beside = [w for w in case.workloads if w.namespace == store.namespace and not calls(case).get(w.ref)]
-    for caller in (w for w in (*known, *beside) if w is not store):
+    clients = [w for w in case.workloads if store.ref in calls(case).get(w.ref, ())]
+    # A database address is often in a Secret, whose data is not collected.
+    possible_clients = [w for w in case.workloads if w.namespace == store.namespace and not calls(case).get(w.ref)]
+    for caller in (w for w in (*clients, *possible_clients) if w is not store):
         for container in fields.items(caller.object, "spec", "template", "spec", "containers"):
             name = fields.text(container, "name")
-            more = raised_setting(caller, name, _POOL)
-            if more is None:
+            increase = raised_setting(caller, name, _POOL_SETTING)
+            if increase is None:
                 continue
             pods = len(caller.living)
             return replace(
                 finding,
                 object=caller.target,
-                summary=f"{finding.summary}; {caller.ref} takes them: its newest revision raised {more.name} from "
-                f"{more.before} to {more.now}, for each of its {pods} pods",
+                summary=(
+                    f"{finding.summary}; {caller.ref} uses the connections: its latest revision raised "
+                    f"{increase.name} from {increase.before} to {increase.now}, for each of its {pods} pods"
+                ),
                 evidence=(
                     *finding.evidence[:2],
                     *(citing.of_object(obj, path) for obj, path in caller.differences(name)[:4]),
@@ -47,37 +49,36 @@ def with_taker(case: Case, finding: Finding, store: Workload | None) -> Finding:
                 facts={
                     **finding.facts,
                     "remedy": Remedy(
-                        f"Set {more.name} of {caller.short} back to {more.before}, or as low as "
-                        f"{pods} pods and all others fit into the connections of {store.name}.",
+                        f"Set {increase.name} of {caller.short} back to {increase.before}, or low enough that its "
+                        f"{pods} pods and all other clients stay within the connection limit of {store.name}.",
                         target=caller.short,
                     ),
-                    "avoid": _IN_VAIN,
+                    "avoid": _AVOID,
                 },
                 about=finding.about | {caller.ref},
             )
-    grown = next(filter(None, (_with_more_pods(case, finding, caller, store) for caller in known)), None)
-    return grown or with_holder(case, finding, store)
+    scaled_up = next(filter(None, (_attribute_to_scale_up(case, finding, caller, store) for caller in clients)), None)
+    return scaled_up or with_holder(case, finding, store)
 
 
-def _with_more_pods(case: Case, finding: Finding, caller: Workload, store: Workload) -> Finding | None:
-    """The store stays the object: the pods may be needed."""
-    ups = growth(case, caller)
-    if not ups:
+def _attribute_to_scale_up(case: Case, finding: Finding, caller: Workload, database: Workload) -> Finding | None:
+    """Add a client's scale-up to the finding. The database remains the object, since the new pods may be needed."""
+    scale_ups = growth(case, caller)
+    if not scale_ups:
         return None
-    before, now = ups[-1].before, ups[0].after
+    before, now = scale_ups[-1].before, scale_ups[0].after
     return replace(
         finding,
-        summary=f"{finding.summary}; {caller.ref} was scaled from {before} to {now} pods, each with connections",
-        evidence=(*finding.evidence[:2], citing.of_event(ups[0].event), *finding.evidence[2:]),
+        summary=f"{finding.summary}; {caller.ref} was scaled from {before} to {now} pods, each with its own pool",
+        evidence=(*finding.evidence[:2], citing.of_event(scale_ups[0].event), *finding.evidence[2:]),
         facts={
             **finding.facts,
             "remedy": Remedy(
-                f"Scale {caller.short} back to {before} replicas (or its autoscaler's "
-                f"maximum), or make its pool so small that {now} pods and all others fit "
-                f"into the connections of {store.name}.",
+                f"Scale {caller.short} back to {before} replicas (or cap its autoscaler), or shrink its pool "
+                f"so that {now} pods and all other clients stay within the connection limit of {database.name}.",
                 target=caller.short,
             ),
-            "avoid": _IN_VAIN,
+            "avoid": _AVOID,
         },
         about=finding.about | {caller.ref},
     )

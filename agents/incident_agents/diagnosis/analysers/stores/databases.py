@@ -1,7 +1,7 @@
-"""A database, a cache or a broker refuses its callers, in words that are the same in every client library.
+"""A database, cache or broker rejects its clients with an error that is the same in every client library.
 
-The caller's log holds them, the store's own, or the answer to the store's probe. Exhausted connections, read-only
-mode, locks and lag are troubles of the store; a refused login is one of the caller.
+The error appears in the client's log, the server's log or the server's probe output. Exhausted connections, read-only
+mode, locks and lag are attributed to the server; a rejected login is attributed to the client.
 """
 
 from __future__ import annotations
@@ -56,38 +56,41 @@ QUESTION = Question(
     needs=Needs(events=True, logs=True),
 )
 
-_SAY = {
-    Cause.DATABASE_CREDENTIALS_INVALID: "refuses the login of",
-    Cause.DATABASE_CONNECTIONS_EXHAUSTED: "has no connection left for",
-    Cause.DATABASE_READ_ONLY: "takes no writes from",
-    Cause.DATABASE_LOCK_CONTENTION: "keeps locks that time out for",
-    Cause.REPLICATION_LAG: "serves old data to",
+_SUMMARY_VERBS = {
+    Cause.DATABASE_CREDENTIALS_INVALID: "rejects the credentials of",
+    Cause.DATABASE_CONNECTIONS_EXHAUSTED: "has no connections left for",
+    Cause.DATABASE_READ_ONLY: "rejects writes from",
+    Cause.DATABASE_LOCK_CONTENTION: "has lock contention that blocks",
+    Cause.REPLICATION_LAG: "serves stale data to",
     Cause.CACHE_MEMORY_EXHAUSTED: "has no memory left for",
     Cause.MESSAGE_QUEUE_BACKLOG: "has a backlog for",
 }
-_OWN_POOL = "the pool of connections to {} is empty, too small or not given back to, at"
-_LESS = 12
-"""When several stores of the kind may be meant, the later ones."""
-_TOGETHER = 2
-"""So many callers whose pools are empty at once have not each too small a pool."""
-_LATE, _APART = timedelta(hours=1), timedelta(minutes=5)
-"""What came within this is new; what came so soon after another came with it."""
-_STOPPED = 74
-_PASSED_ON = "FastCGI sent in stderr"
-"""So nginx logs what the program behind it says: of the two that one goes first."""
-_HELD_UP = 76
-"""Everyday locks, but that callers are slow since."""
-_HOLDS = 86
-_RARE = 0.005
-"""Of what a workload says: once among hundreds of lines, with others after it, was a passing trouble."""
-_OFTEN = 3
-_MUCH = 0.15
-"""Of what a workload says: below it, one that is well has tried again with success."""
+_CLIENT_POOL_SUMMARY = "the connection pool for {} is exhausted (too small or leaking) in"
+_RANK_PENALTY = 12
+"""Confidence lost by each further candidate when an error could refer to several servers."""
+_MIN_CLIENTS = 2
+"""If this many clients exhaust their pools concurrently, their pool sizes are not the cause."""
+_MAX_NEW_CLIENT_AGE, _MIN_CLIENT_GAP = timedelta(hours=1), timedelta(minutes=5)
+"""The maximum age of a new client, and the minimum gap for it to be distinct from the previous one."""
+_STALLED_CONFIDENCE = 74
+_RELAYED_ERROR = "FastCGI sent in stderr"
+"""The nginx prefix for an error relayed from its backend. The backend's own finding ranks first."""
+_BLOCKING_CONFIDENCE = 76
+"""Confidence for otherwise routine lock errors when clients have also slowed down."""
+_PERSISTENT_CONFIDENCE = 86
+_NOISE_RATIO = 0.005
+"""Errors below this fraction of a log, with other lines after them, are treated as transient."""
+_MIN_ERRORS = 3
+_SIGNIFICANT_RATIO = 0.15
+"""Below this fraction of its log, a healthy workload is assumed to have retried successfully."""
 
 
 @dataclass
-class _Heard:
-    """What one workload says about one trouble with stores of one kind. ``last``: where in its log, 1 is the end."""
+class _ErrorGroup:
+    """One workload's errors for one cause and server kind.
+
+    ``last`` is the latest one's log position (1 is the end).
+    """
 
     workload: Workload
     cause: Cause
@@ -96,183 +99,206 @@ class _Heard:
     count: int = 0
     last: float = 0.0
     lines: int = 0
-    holds: bool = False
-    """Whether it told of a state that lasts, and that nothing has ended since."""
-    said: list[tuple[Citation, str]] = field(default_factory=list)
+    persists: bool = False
+    """Whether an error reported a persistent state that no later line has cleared."""
+    samples: list[tuple[Citation, str]] = field(default_factory=list)
 
-    def hear(self, line: str, citation: Citation, at: float, user: str, times: int = 1) -> None:
+    def record(self, line: str, citation: Citation, at: float, user: str, times: int = 1) -> None:
         self.count += times
         self.last = max(self.last, at)
         self.user = user or self.user
-        self.said = [*self.said[:1], (citation, line)]
+        self.samples = [*self.samples[:1], (citation, line)]
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and trouble with a store."""
-    everything = [heard for workload in case.workloads for heard in _listen(case, workload).values()]
-    everything = [h for h in everything if not _is_turned_away(h)] + _turned_away(case, everything)
-    meant = [(heard, _meant(case, heard)) for heard in everything]
-    certain = {(ref, heard.cause) for heard, possible in meant if len(possible) == 1 for ref in possible}
-    pooled = sum(h.kind == POOL for h in everything)
-    for heard, possible in meant:
-        likely = [pair for ref, pair in possible.items() if (ref, heard.cause) in certain] or [*possible.values()]
-        most = 1 if heard.cause is Cause.DATABASE_CREDENTIALS_INVALID else 3
-        for place, (service, store) in enumerate(likely[:most]):
-            found = _finding(case, heard, service, store, alone=heard.kind == POOL and pooled < _TOGETHER)
-            second_hand = _PASSED_ON in heard.said[-1][1]
-            found = replace(found, confidence=max(1, found.confidence - _LESS * place - second_hand))
-            yield with_user(case, with_taker(case, found, store), store)
+    """Yield a finding per workload and database, cache or broker failure."""
+    groups = [errors for workload in case.workloads for errors in _collect_errors(case, workload).values()]
+    groups = [group for group in groups if not _is_server_login_error(group)] + _attribute_rejected_logins(case, groups)
+    candidates = [(errors, _list_candidate_servers(case, errors)) for errors in groups]
+    certain = {(ref, errors.cause) for errors, possible in candidates if len(possible) == 1 for ref in possible}
+    exhausted_pools = sum(group.kind == POOL for group in groups)
+    for errors, possible in candidates:
+        likely = [pair for ref, pair in possible.items() if (ref, errors.cause) in certain] or [*possible.values()]
+        limit = 1 if errors.cause is Cause.DATABASE_CREDENTIALS_INVALID else 3
+        for rank, (service, server) in enumerate(likely[:limit]):
+            finding = _build_finding(
+                case, errors, service, server, is_client_pool=errors.kind == POOL and exhausted_pools < _MIN_CLIENTS
+            )
+            is_relayed = _RELAYED_ERROR in errors.samples[-1][1]
+            finding = replace(finding, confidence=max(1, finding.confidence - _RANK_PENALTY * rank - is_relayed))
+            yield with_user(case, with_taker(case, finding, server), server)
     yield from leaked(case)
-    yield from _stopped(case)
-    yield from _cut_off(case)
+    yield from _find_dead_consumers(case)
+    yield from _find_disconnected_consumers(case)
 
 
-def _stopped(case: Case) -> Iterator[Finding]:
-    """Who works with a broker and has lost the thread that did so."""
+def _find_dead_consumers(case: Case) -> Iterator[Finding]:
+    """Yield findings for broker clients whose consumer thread has died."""
     for workload in case.workloads:
         dead = dead_thread(case, workload)
         brokers = [kind for kind in ("amqp", "kafka") if dead is not None and stores.named(case, workload, kind)]
         if dead is None or not brokers:
             continue
-        store = next((store for _, store in stores.used_by(case, workload, brokers[0]) if store is not None), None)
+        server = next((server for _, server in stores.used_by(case, workload, brokers[0]) if server is not None), None)
         yield of_workload(
             Cause.MESSAGE_QUEUE_BACKLOG,
             workload,
             list(workload.ready),
             dead.log.container or "",
-            confidence=_STOPPED,
-            summary=f"{workload.ref} takes no more messages: an exception ended its thread {dead.name}, and it has "
-            f"logged nothing for {dead.minutes} min: {gist(dead.reason, 160)}",
+            confidence=_STALLED_CONFIDENCE,
+            summary=(
+                f"{workload.ref} has stopped consuming messages: an exception killed its thread {dead.name}, and it "
+                f"has logged nothing for {dead.minutes} min: {gist(dead.reason, 160)}"
+            ),
             evidence=[citing.of_log(dead.log, dead.reason)],
             facts={
-                "dependency": store.name if store is not None else "",
-                "remedy": f"Restart {workload.name}, and have it survive a message like the one that ended its thread.",
+                "dependency": server.name if server is not None else "",
+                "remedy": f"Restart {workload.name}, and make it handle messages like the one that killed its thread.",
             },
-            about=[workload, *([store] if store is not None else [])],
+            about=[workload, *([server] if server is not None else [])],
         )
 
 
-_WAITING = re.compile(r"queue|backlog|\blag|waiting (?:task|message|job)|pending (?:task|message|job)", re.IGNORECASE)
-"""In what an alert says: that work piles up."""
+_BACKLOG_ALERT = re.compile(
+    r"queue|backlog|\blag|waiting (?:task|message|job)|pending (?:task|message|job)", re.IGNORECASE
+)
+"""Alert text that indicates a backlog."""
 
 
-def _cut_off(case: Case) -> Iterator[Finding]:
-    """Who lost its broker, connected again, and takes no more work, while an alert says that work piles up."""
-    piled = [a for a in case.alerts if fires(case, a) and _WAITING.search(" ".join((a.name, *a.annotations.values())))]
-    places = {alert.labels.get("namespace") for alert in piled}
-    for workload in case.workloads if piled else ():
-        cut = cut_off(case, workload) if places & {workload.namespace, None} and not stores.kind_of(workload) else None
-        if cut is None:
+def _find_disconnected_consumers(case: Case) -> Iterator[Finding]:
+    """Yield findings for consumers that stalled after reconnecting to their broker, while a backlog alert fires."""
+    alerts = [
+        a for a in case.alerts if fires(case, a) and _BACKLOG_ALERT.search(" ".join((a.name, *a.annotations.values())))
+    ]
+    namespaces = {alert.labels.get("namespace") for alert in alerts}
+    for workload in case.workloads if alerts else ():
+        disconnect = (
+            cut_off(case, workload)
+            if namespaces & {workload.namespace, None} and not stores.kind_of(workload)
+            else None
+        )
+        if disconnect is None:
             continue
         yield of_workload(
             Cause.MESSAGE_QUEUE_BACKLOG,
             workload,
             list(workload.ready),
-            cut.log.container or "",
-            confidence=_STOPPED,
-            summary=f"{workload.ref} takes no more work from its queue: it lost its broker, and has logged nothing for "
-            f"{cut.minutes} min: {gist(cut.reason, 160)}",
-            evidence=[citing.of_log(cut.log, cut.reason), *(citing.of_alert(alert) for alert in piled[:1])],
+            disconnect.log.container or "",
+            confidence=_STALLED_CONFIDENCE,
+            summary=f"{workload.ref} has stopped consuming: it lost its broker connection and has logged nothing for "
+            f"{disconnect.minutes} min: {gist(disconnect.reason, 160)}",
+            evidence=[
+                citing.of_log(disconnect.log, disconnect.reason),
+                *(citing.of_alert(alert) for alert in alerts[:1]),
+            ],
             facts={
                 "remedy": f"Restart {workload.name}: kubectl rollout restart {workload.kind}/{workload.name} -n "
-                f"{workload.namespace}; then update its client library, and give it a liveness probe that sees this."
+                f"{workload.namespace}; then update its client library, and add a liveness probe for the consumer."
             },
         )
 
 
-_Store = tuple[Object | None, Workload | None]
-"""Its Service and what is behind that, as far as they are known."""
+_Server = tuple[Object | None, Workload | None]
+"""A server's Service and workload, each None if unknown."""
 
 
-def _own(heard: _Heard) -> bool:
-    """Whether the store says it of itself."""
-    return stores.kind_of(heard.workload) == heard.kind
+def _is_from_server(errors: _ErrorGroup) -> bool:
+    """Return True if the errors come from the server itself rather than a client."""
+    return stores.kind_of(errors.workload) == errors.kind
 
 
-def _is_turned_away(heard: _Heard) -> bool:
-    return _own(heard) and heard.cause is Cause.DATABASE_CREDENTIALS_INVALID
+def _is_server_login_error(errors: _ErrorGroup) -> bool:
+    return _is_from_server(errors) and errors.cause is Cause.DATABASE_CREDENTIALS_INVALID
 
 
-def _turned_away(case: Case, everything: list[_Heard]) -> list[_Heard]:
-    """The store turned somebody away: who, its callers say, else the address in the store's words does."""
-    complaining = {h.workload.ref for h in everything if h.cause is Cause.DATABASE_CREDENTIALS_INVALID}
-    found: dict[str, _Heard] = {}
-    for heard in filter(_is_turned_away, everything):
-        for citation, line in heard.said:
-            caller = next((w for ip, w in _by_address(case).items() if _spoken(ip, line)), None)
-            if caller is not None and caller.ref not in complaining:
-                fresh = _Heard(caller, heard.cause, heard.kind, heard.user, heard.count - 1)
-                found.setdefault(caller.ref, fresh).hear(line, citation, heard.last, heard.user)
-    return list(found.values())
+def _attribute_rejected_logins(case: Case, groups: list[_ErrorGroup]) -> list[_ErrorGroup]:
+    """Attribute the server's login errors by pod IP to clients that do not log the failure themselves."""
+    reporting = {group.workload.ref for group in groups if group.cause is Cause.DATABASE_CREDENTIALS_INVALID}
+    by_client: dict[str, _ErrorGroup] = {}
+    for errors in filter(_is_server_login_error, groups):
+        for citation, line in errors.samples:
+            caller = next((w for ip, w in _index_by_pod_ip(case).items() if _mentions_ip(ip, line)), None)
+            if caller is not None and caller.ref not in reporting:
+                new_group = _ErrorGroup(caller, errors.cause, errors.kind, errors.user, errors.count - 1)
+                by_client.setdefault(caller.ref, new_group).record(line, citation, errors.last, errors.user)
+    return list(by_client.values())
 
 
 @once
-def _by_address(case: Case) -> dict[str, Workload]:
+def _index_by_pod_ip(case: Case) -> dict[str, Workload]:
     return {ip: w for w in case.workloads for p in w.living if (ip := fields.text(p, "status", "podIP"))}
 
 
-def _spoken(ip: str, line: str) -> bool:
+def _mentions_ip(ip: str, line: str) -> bool:
     return re.search(rf"(?<![\d.]){re.escape(ip)}(?![\d.])", line[:2000]) is not None
 
 
-def _meant(case: Case, heard: _Heard) -> dict[str, _Store]:
-    """The stores that the words may be about: those that they name, else all of the kind that the workload uses."""
-    if _own(heard):
-        return {heard.workload.ref: (None, heard.workload)}
-    found: dict[str, _Store] = {}
-    possible = RELATIONAL if heard.kind == POOL else (heard.kind,)
-    for kind in [k for k in possible if stores.named(case, heard.workload, k)] or possible:
-        for service, store in stores.used_by(case, heard.workload, kind):
-            found.setdefault(store.ref if store is not None else reference(service or {}), (service, store))
-    told = {ref: pair for ref, pair in found.items() if any(_names(line, *pair) for _, line in heard.said)}
-    return told or found or dict(_named(case, heard)) or {"": (None, None)}
+def _list_candidate_servers(case: Case, errors: _ErrorGroup) -> dict[str, _Server]:
+    """Return the servers that the errors name, or else all servers of that kind that the workload uses."""
+    if _is_from_server(errors):
+        return {errors.workload.ref: (None, errors.workload)}
+    used: dict[str, _Server] = {}
+    possible = RELATIONAL if errors.kind == POOL else (errors.kind,)
+    for kind in [k for k in possible if stores.named(case, errors.workload, k)] or possible:
+        for service, server in stores.used_by(case, errors.workload, kind):
+            used.setdefault(server.ref if server is not None else reference(service or {}), (service, server))
+    mentioned = {
+        ref: pair for ref, pair in used.items() if any(_mentions_server(line, *pair) for _, line in errors.samples)
+    }
+    return mentioned or used or dict(_find_mentioned_servers(case, errors)) or {"": (None, None)}
 
 
-def _named(case: Case, heard: _Heard) -> Iterator[tuple[str, _Store]]:
-    """Whom it calls, and names in these words: a store need not show by its image or its port what it is."""
-    for service in known_services(case, heard.workload).values() if heard.kind != POOL else ():
-        store = stores.behind_service(case, service)
-        if store is not None and any(_names(line, service, None) for _, line in heard.said):
-            yield store.ref, (service, store)
+def _find_mentioned_servers(case: Case, errors: _ErrorGroup) -> Iterator[tuple[str, _Server]]:
+    """Yield the dependencies that the errors name, since an image or port may not reveal a server's kind."""
+    for service in known_services(case, errors.workload).values() if errors.kind != POOL else ():
+        server = stores.behind_service(case, service)
+        if server is not None and any(_mentions_server(line, service, None) for _, line in errors.samples):
+            yield server.ref, (service, server)
 
 
-def _names(line: str, service: Object | None, store: Workload | None) -> bool:
-    """Whether a line says that it is about this store."""
-    names = {fields.name(service), store.name if store is not None else ""} - {""}
+def _mentions_server(line: str, service: Object | None, server: Workload | None) -> bool:
+    """Return True if the line contains the name of the Service or the server."""
+    names = {fields.name(service), server.name if server is not None else ""} - {""}
     return any(re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-])", line[:2000]) is not None for name in names)
 
 
-_ERRORS_OF = {kind: tuple(e for e in ERRORS if e.kind == kind) for kind in {e.kind for e in ERRORS}}
-"""A store says of itself what its own kind says."""
+_ERRORS_BY_KIND = {kind: tuple(e for e in ERRORS if e.kind == kind) for kind in {e.kind for e in ERRORS}}
+"""A server's own log is matched only against the errors of its kind."""
 
 
-def _listen(case: Case, workload: Workload) -> dict[tuple[Cause, str], _Heard]:
-    found: dict[tuple[Cause, str], _Heard] = {}
-    own = stores.kind_of(workload)
-    remarks = list(_remarks(case, workload))
-    everything = "\n".join(said.line for said in remarks).lower()
+def _collect_errors(case: Case, workload: Workload) -> dict[tuple[Cause, str], _ErrorGroup]:
+    groups: dict[tuple[Cause, str], _ErrorGroup] = {}
+    server_kind = stores.kind_of(workload)
+    messages = list(_list_messages(case, workload))
+    text = "\n".join(message.line for message in messages).lower()
     possible = [
-        e for e in (_ERRORS_OF.get(own, ()) if own else ERRORS) if any(t in everything for t in e.phrases.texts)
+        e
+        for e in (_ERRORS_BY_KIND.get(server_kind, ()) if server_kind else ERRORS)
+        if any(t in text for t in e.phrases.texts)
     ]
-    for said in remarks if possible else ():
+    for message in messages if possible else ():
         for error in possible:
             key = error.cause, error.kind
-            if error.until is not None and key in found and error.until.search(said.line) is not None:
-                found[key].holds = False
-            match = error.phrases.match(said.line)
-            if match is not None and not (error.cause in _PASSING and not own and _calm(said.line)):
-                heard = found.setdefault(key, _Heard(workload, *key))
-                heard.hear(said.line, said.citation(), said.at(), match.groupdict().get("user") or "", said.times)
-                heard.holds = heard.holds or error.until is not None
+            if error.until is not None and key in groups and error.until.search(message.line) is not None:
+                groups[key].persists = False
+            match = error.phrases.match(message.line)
+            if match is not None and not (
+                error.cause in _TRANSIENT_CAUSES and not server_kind and _is_below_warning(message.line)
+            ):
+                errors = groups.setdefault(key, _ErrorGroup(workload, *key))
+                errors.record(
+                    message.line, message.citation(), message.at(), match.groupdict().get("user") or "", message.times
+                )
+                errors.persists = errors.persists or error.until is not None
     lines = sum(len(log.lines) for pod in workload.living for log in case.logs(pod))
-    for heard in found.values():
-        heard.lines = lines
-    return found
+    for errors in groups.values():
+        errors.lines = lines
+    return groups
 
 
 @dataclass(frozen=True, slots=True)
-class _Said:
-    """Something that is said, how often, how late, and its citation (made when it is needed)."""
+class _Message:
+    """A message and its count. The recency (``at``) and the citation are computed lazily."""
 
     line: str
     times: int
@@ -280,144 +306,179 @@ class _Said:
     citation: Callable[[], Citation]
 
 
-def _remarks(case: Case, workload: Workload) -> Iterator[_Said]:
-    """What its pods log, and what its probes are answered."""
+def _list_messages(case: Case, workload: Workload) -> Iterator[_Message]:
+    """Yield the workload's log lines and the probe failures of its unready pods."""
     for pod in workload.living:
         for log in case.logs(pod):
-            listened = case.listen(log)
-            for remark in listened.remarks:
-                at, citation = partial(listened.recency, remark.last), partial(citing.of_log, log, remark.line)
-                yield _Said(remark.line, remark.count, at, citation)
+            indexed_log = case.listen(log)
+            for line_group in indexed_log.remarks:
+                at, citation = (
+                    partial(indexed_log.recency, line_group.last),
+                    partial(citing.of_log, log, line_group.line),
+                )
+                yield _Message(line_group.line, line_group.count, at, citation)
         if not pods.ready(pod):
             for event in case.events(pod, "Unhealthy"):
-                yield _Said(fields.text(event, "message"), 1, lambda: 1.0, partial(citing.of_event, event))
+                yield _Message(fields.text(event, "message"), 1, lambda: 1.0, partial(citing.of_event, event))
 
 
-def _finding(case: Case, heard: _Heard, service: Object | None, store: Workload | None, *, alone: bool) -> Finding:
-    workload, own = heard.workload, _own(heard)
-    sick = case.sick_of(workload)
-    confidence = _confidence(heard, bool(sick), known=store is not None or service is not None, alone=alone)
-    evidence = [citation for citation, _ in heard.said] + [citing.of_object(p, "status.phase") for p in sick[:1]]
-    name = store.name if store is not None else fields.name(service) or _unnamed(heard.kind)
-    dependent = "" if own else workload.short
-    callers = "its callers" if own else workload.ref
-    refused = heard.cause is Cause.DATABASE_CREDENTIALS_INVALID
-    acted_on = workload if refused or store is None or alone else store
-    said = _OWN_POOL.format(name) if alone else f"{name} {_SAY[heard.cause]}"
-    changed = rotated(case, workload, [citation.ref for citation, _ in heard.said]) if refused else None
-    tail = f"; {changed.name} was changed after it had started, and is read at the start alone" if changed else ""
-    asked = [store] if store is not None else [case.by_ref[ref] for ref in sorted(calls(case)[workload.ref])]
-    read = (read_anew(case, workload, one) for one in asked if refused and sick and changed is None)
-    anew = next(filter(None, read), None)
-    if anew is not None:
-        changed, tail = anew, f"; {anew.name} was probably changed: it has read that at its start, and {name} since"
-    evidence += changed.evidence if changed is not None else ()
-    behind = unread(case, store) if refused and changed is None and store is not None else None
-    if behind is not None and store is not None:
-        acted_on, tail = (workload if behind.kept else store), f"; {behind.words}"
-    if heard.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED and store is not None and not alone:
-        newest = _newest_caller(case, store)
-        tail = f"; newest among its callers: {newest.ref} (pods: {len(newest.living)})" if newest is not None else ""
-        evidence += [citing.of_object(newest.object, "metadata.creationTimestamp")] if newest is not None else []
-    if acted_on is not workload:
-        confidence += 2
-    if heard.cause is Cause.DATABASE_LOCK_CONTENTION and heard.last >= LATELY and heard.count >= _OFTEN:
-        confidence = max(confidence, _HELD_UP if store is not None and _holds_up(case, store) else 0)
-    of_store = [service, *(p for p in store.living if not pods.ready(p))] if store is acted_on and store else []
-    found = of_workload(
-        heard.cause,
-        acted_on,
-        sick if acted_on is workload else [],
-        confidence=min(confidence + (6 if changed else 0), 94),
-        summary=f"{said} {callers}: {message_of(heard.said[-1][1])}{tail}",
-        evidence=evidence,
-        facts={"dependency": name, "user" if refused else "dependent": heard.user if refused else dependent}
-        | ({"ownPool": "true"} if alone else {})
-        | ({"changedSinceStart": anew.name.replace(" ", "/")} if anew is not None else {})
-        | _advice(heard)
-        | ({"remedy": behind.remedy} if behind is not None else {})
-        | ({"remedy": changed.remedy, "avoid": "changing the password once more"} if changed is not None else {}),
-        about=[workload, *sick, *of_store],
-        # A pool empties where connections are not given back in time: whatever is wrong with the store explains it.
-        depends_on=[store] if heard.kind == POOL else [],
+def _build_finding(
+    case: Case, errors: _ErrorGroup, service: Object | None, server: Workload | None, *, is_client_pool: bool
+) -> Finding:
+    workload, from_server = errors.workload, _is_from_server(errors)
+    unhealthy = case.sick_of(workload)
+    confidence = _rate_confidence(
+        errors, bool(unhealthy), has_server=server is not None or service is not None, is_client_pool=is_client_pool
     )
-    return _with_release(found, workload) if alone else found
+    evidence = [citation for citation, _ in errors.samples] + [
+        citing.of_object(p, "status.phase") for p in unhealthy[:1]
+    ]
+    name = server.name if server is not None else fields.name(service) or _describe_unknown_server(errors.kind)
+    dependent = "" if from_server else workload.short
+    callers = "its clients" if from_server else workload.ref
+    is_login_error = errors.cause is Cause.DATABASE_CREDENTIALS_INVALID
+    target = workload if is_login_error or server is None or is_client_pool else server
+    statement = _CLIENT_POOL_SUMMARY.format(name) if is_client_pool else f"{name} {_SUMMARY_VERBS[errors.cause]}"
+    changed = rotated(case, workload, [citation.ref for citation, _ in errors.samples]) if is_login_error else None
+    detail = f"; {changed.name} was changed after the client started and is read only at startup" if changed else ""
+    servers = [server] if server is not None else [case.by_ref[ref] for ref in sorted(calls(case)[workload.ref])]
+    rotations = (
+        read_anew(case, workload, candidate)
+        for candidate in servers
+        if is_login_error and unhealthy and changed is None
+    )
+    inferred = next(filter(None, rotations), None)
+    if inferred is not None:
+        changed, detail = (
+            inferred,
+            f"; {inferred.name} was probably changed: the client read it at startup, and {name} read it later",
+        )
+    evidence += changed.evidence if changed is not None else ()
+    stale = unread(case, server) if is_login_error and changed is None and server is not None else None
+    if stale is not None and server is not None:
+        target, detail = (workload if stale.kept else server), f"; {stale.words}"
+    if errors.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED and server is not None and not is_client_pool:
+        newest = _find_newest_caller(case, server)
+        detail = f"; newest client: {newest.ref} (pods: {len(newest.living)})" if newest is not None else ""
+        evidence += [citing.of_object(newest.object, "metadata.creationTimestamp")] if newest is not None else []
+    if target is not workload:
+        confidence += 2
+    if errors.cause is Cause.DATABASE_LOCK_CONTENTION and errors.last >= LATELY and errors.count >= _MIN_ERRORS:
+        confidence = max(
+            confidence, _BLOCKING_CONFIDENCE if server is not None and _has_slowed_clients(case, server) else 0
+        )
+    server_objects = [service, *(p for p in server.living if not pods.ready(p))] if server is target and server else []
+    finding = of_workload(
+        errors.cause,
+        target,
+        unhealthy if target is workload else [],
+        confidence=min(confidence + (6 if changed else 0), 94),
+        summary=f"{statement} {callers}: {message_of(errors.samples[-1][1])}{detail}",
+        evidence=evidence,
+        facts={
+            "dependency": name,
+            "user" if is_login_error else "dependent": errors.user if is_login_error else dependent,
+        }
+        | ({"ownPool": "true"} if is_client_pool else {})
+        | ({"changedSinceStart": inferred.name.replace(" ", "/")} if inferred is not None else {})
+        | _look_up_advice(errors)
+        | ({"remedy": stale.remedy} if stale is not None else {})
+        | ({"remedy": changed.remedy, "avoid": "changing the password again"} if changed is not None else {}),
+        about=[workload, *unhealthy, *server_objects],
+        # A pool runs out when connections are held too long, which any fault of the server can cause.
+        depends_on=[server] if errors.kind == POOL else [],
+    )
+    return _attribute_to_rollout(finding, workload) if is_client_pool else finding
 
 
-def _with_release(found: Finding, workload: Workload) -> Finding:
-    """A pool that empties in a program that is new: a restart would only gain time."""
+def _attribute_to_rollout(finding: Finding, workload: Workload) -> Finding:
+    """Link an exhausted pool to a recent rollout, since a restart would only delay the next failure."""
     if not workload.recent_release or not workload.only_newest(list(workload.living)):
-        return found
-    told = replace(found, summary=f"{found.summary}; this is its newest revision, which came right before")
-    return or_undo(told, "See where the newest revision takes connections that it does not give back.", workload)
+        return finding
+    updated = replace(finding, summary=f"{finding.summary}; this began right after its latest rollout")
+    return or_undo(updated, "Find where the latest revision acquires connections without releasing them.", workload)
 
 
-def _unnamed(kind: str) -> str:
+def _describe_unknown_server(kind: str) -> str:
     return "its database" if kind == POOL else f"the {kind} store"
 
 
-def _advice(heard: _Heard) -> dict[str, str]:
-    """What helps, where it is known what the store or its client says."""
-    told = (first_of(_KNOWN[heard.cause], line) for _, line in reversed(heard.said) if heard.cause in _KNOWN)
-    return next((one.advice for one in told if one is not None), {})
+def _look_up_advice(errors: _ErrorGroup) -> dict[str, str]:
+    """Return the advice of the latest matching known error, if any."""
+    matches = (
+        first_of(_KNOWN_ERRORS_BY_CAUSE[errors.cause], line)
+        for _, line in reversed(errors.samples)
+        if errors.cause in _KNOWN_ERRORS_BY_CAUSE
+    )
+    return next((match.advice for match in matches if match is not None), {})
 
 
-_KNOWN = grouped((error for error in known_errors.ALL if error.cause is not None), lambda error: error.cause)
+_KNOWN_ERRORS_BY_CAUSE = grouped(
+    (error for error in known_errors.ALL if error.cause is not None), lambda error: error.cause
+)
 
 
-def _newest_caller(case: Case, store: Workload) -> Workload | None:
-    """Who was made, or got more pods, in the last hour and after all other callers: he may hold what they lack."""
-    grown: list[tuple[datetime, str, Workload]] = []
+def _find_newest_caller(case: Case, server: Workload) -> Workload | None:
+    """Return the client that was created or scaled up last, within the past hour. It may hold the connections."""
+    arrivals: list[tuple[datetime, str, Workload]] = []
     for caller in case.workloads:
-        if store.ref not in calls(case).get(caller.ref, ()):
+        if server.ref not in calls(case).get(caller.ref, ()):
             continue
-        made = fields.created(caller.object)
-        born = sorted(at for pod in caller.living if (at := fields.created(pod)) is not None)
-        more = [at for at in born if at > case.now - _LATE] if not caller.recent_rollout else []
-        since = more[0] if 0 < len(more) < len(born) else made
+        created_at = fields.created(caller.object)
+        pod_times = sorted(at for pod in caller.living if (at := fields.created(pod)) is not None)
+        recent = [at for at in pod_times if at > case.now - _MAX_NEW_CLIENT_AGE] if not caller.recent_rollout else []
+        since = recent[0] if 0 < len(recent) < len(pod_times) else created_at
         if since is None:
             return None
-        grown.append((since, caller.ref, caller))
-    grown.sort(reverse=True)
-    if len(grown) < _TOGETHER or grown[0][0] < max(case.now - _LATE, grown[1][0] + _APART):
+        arrivals.append((since, caller.ref, caller))
+    arrivals.sort(reverse=True)
+    if len(arrivals) < _MIN_CLIENTS or arrivals[0][0] < max(
+        case.now - _MAX_NEW_CLIENT_AGE, arrivals[1][0] + _MIN_CLIENT_GAP
+    ):
         return None
-    return grown[0][2]
+    return arrivals[0][2]
 
 
-def _holds_up(case: Case, store: Workload) -> bool:
-    """Whether somebody who calls a store is measured to be slower or to fall behind, or mostly fails by timeouts."""
-    late = case.once("slow ones", lambda: slow_ones(movements(case)).keys() | backlogs(case).keys())
-    waiting = (case.by_ref[ref] for ref in above(calls(case), store.ref))
-    timed_out = any(_TIMEOUT.search(one.value) for w in waiting if (fails := failing(case, w)) for one in fails.said)
-    return timed_out or any(store.ref in called and ref in late for ref, called in calls(case).items())
+def _has_slowed_clients(case: Case, server: Workload) -> bool:
+    """Return True if a client of the server has higher latency, a growing backlog or timeout failures."""
+    slowed = case.once("slow ones", lambda: slow_ones(movements(case)).keys() | backlogs(case).keys())
+    clients = (case.by_ref[ref] for ref in above(calls(case), server.ref))
+    timed_out = any(
+        _TIMEOUT.search(citation.value) for w in clients if (failure := failing(case, w)) for citation in failure.said
+    )
+    return timed_out or any(server.ref in called and ref in slowed for ref, called in calls(case).items())
 
 
 _TIMEOUT = re.compile(r"time(?:d )?out", re.IGNORECASE)
-_PASSING = frozenset({Cause.DATABASE_LOCK_CONTENTION, Cause.REPLICATION_LAG, Cause.MESSAGE_QUEUE_BACKLOG})
-"""What every busy store says now and then, and recovers from."""
+_TRANSIENT_CAUSES = frozenset({Cause.DATABASE_LOCK_CONTENTION, Cause.REPLICATION_LAG, Cause.MESSAGE_QUEUE_BACKLOG})
+"""Errors that every busy server logs occasionally and recovers from."""
 
 
-def _calm(line: str) -> bool:
-    """Whether a line says by its level that nothing is wrong: a check that went well names what it checked."""
+def _is_below_warning(line: str) -> bool:
+    """Return True if the line has a known level below WARN. Successful checks also mention locks or lag."""
     return Level.UNKNOWN < level_of(line.encode("utf-8", "replace")) < Level.WARN
 
 
-def _confidence(heard: _Heard, sick: bool, *, known: bool, alone: bool) -> int:
-    if heard.holds:
-        return _HOLDS
-    sure = 76 + (6 if heard.count >= _OFTEN else 0) + (8 if sick else 0)
-    if heard.last < LATELY:
-        sure -= 30 if sick or heard.last >= OVER else 50
-    if heard.count < _OFTEN and not sick:
-        everyday = heard.cause in _PASSING and heard.count < _MUCH * heard.lines
-        sure -= 50 if everyday else 30 if heard.cause in _PASSING else 8
-    elif heard.cause in _PASSING and not sick and (heard.count < _MUCH * heard.lines or not known):
-        sure -= 36
-    if not sick and heard.last < NOW and heard.count < _RARE * heard.lines:
-        sure -= 40
-    if heard.kind == POOL:
-        sure -= 24 if alone else 16
-    elif not known:
-        # No such store is known here: the words may be somebody else's, and some of them are anybody's.
-        sure -= 12 if heard.kind in RELATIONAL else 34
-    return sure
+def _rate_confidence(errors: _ErrorGroup, unhealthy: bool, *, has_server: bool, is_client_pool: bool) -> int:
+    if errors.persists:
+        return _PERSISTENT_CONFIDENCE
+    confidence = 76 + (6 if errors.count >= _MIN_ERRORS else 0) + (8 if unhealthy else 0)
+    if errors.last < LATELY:
+        confidence -= 30 if unhealthy or errors.last >= OVER else 50
+    if errors.count < _MIN_ERRORS and not unhealthy:
+        is_routine = errors.cause in _TRANSIENT_CAUSES and errors.count < _SIGNIFICANT_RATIO * errors.lines
+        confidence -= 50 if is_routine else 30 if errors.cause in _TRANSIENT_CAUSES else 8
+    elif (
+        errors.cause in _TRANSIENT_CAUSES
+        and not unhealthy
+        and (errors.count < _SIGNIFICANT_RATIO * errors.lines or not has_server)
+    ):
+        confidence -= 36
+    if not unhealthy and errors.last < NOW and errors.count < _NOISE_RATIO * errors.lines:
+        confidence -= 40
+    if errors.kind == POOL:
+        confidence -= 24 if is_client_pool else 16
+    elif not has_server:
+        # No server of this kind is known, and some of the patterns are generic enough to match other software.
+        confidence -= 12 if errors.kind in RELATIONAL else 34
+    return confidence

@@ -1,4 +1,4 @@
-"""A replica is behind, messages pile up, or a cache has no room: by figures of exporters, and by words of callers."""
+"""Exporter metrics and client logs show replication lag, a message backlog or cache evictions."""
 
 from __future__ import annotations
 
@@ -30,133 +30,164 @@ _CAUSES = {
     Measure.REPLICATION_LAG: Cause.REPLICATION_LAG,
     Measure.EVICTIONS: Cause.CACHE_MEMORY_EXHAUSTED,
 }
-_KINDS = {
+_SERVER_KINDS = {
     Measure.BACKLOG: ("kafka", "amqp"),
     Measure.REPLICATION_LAG: ("mysql", "postgresql", "mongodb", "redis", "mssql"),
     Measure.EVICTIONS: ("redis", "memcached"),
 }
-_LEAST = {Measure.BACKLOG: 100.0, Measure.REPLICATION_LAG: 30.0, Measure.EVICTIONS: 10.0}
-"""Messages, seconds, and entries in a second, below which nobody notices."""
-_TIMES, _STAYS = 3.0, 0.7
-"""How many times as much as before; and how much of the most is still there at the end: else it is being worked off."""
-_EVICTS = 78
-"""A cache that begins to throw away what is still asked for has no everyday reason to."""
-_SOON = 300.0
-"""Seconds between a rollout and messages that begin to pile up, either way: series are drawn in steps."""
+_MIN_INCREASE = {Measure.BACKLOG: 100.0, Measure.REPLICATION_LAG: 30.0, Measure.EVICTIONS: 10.0}
+"""The smallest noticeable increase, in messages, seconds and evictions per second respectively."""
+_MIN_GROWTH_FACTOR, _MIN_REMAINING_RATIO = 3.0, 0.7
+"""The required growth, and the fraction of the peak that must remain. Below that, the backlog is draining."""
+_EVICTION_CONFIDENCE = 78
+"""Higher than for lag, because there is no routine reason for a cache to start evicting."""
+_MAX_ROLLOUT_GAP_SECONDS = 300.0
+"""The maximum gap between a rollout and backlog onset, in either direction because series are sampled."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each store whose backlog or lag grew and stays."""
-    done: set[tuple[str, Measure]] = set()
-    for moved in movements(case):
-        store = _store(case, moved) if moved.measure in _CAUSES and _grew(moved) else None
-        if store is not None and (store.ref, moved.measure) not in done:
-            done.add((store.ref, moved.measure))
-            yield _finding(case, moved, store)
+    """Yield a finding per workload whose backlog, lag or eviction rate rose and stays high."""
+    reported: set[tuple[str, Measure]] = set()
+    for movement in movements(case):
+        subject = (
+            _resolve_subject(case, movement)
+            if movement.measure in _CAUSES and _has_sustained_growth(movement)
+            else None
+        )
+        if subject is not None and (subject.ref, movement.measure) not in reported:
+            reported.add((subject.ref, movement.measure))
+            yield _build_finding(case, movement, subject)
 
 
 def backlogs(case: Case) -> dict[str, Movement]:
-    """By store: the messages that pile up there, by the figures of exporters."""
-    found: dict[str, Movement] = {}
-    for moved in movements(case):
-        if moved.measure is Measure.BACKLOG and _grew(moved) and (store := _store(case, moved)) is not None:
-            found.setdefault(store.ref, moved)
-    return found
+    """Map broker and consumer references to their growing backlog metrics."""
+    by_workload: dict[str, Movement] = {}
+    for movement in movements(case):
+        if (
+            movement.measure is Measure.BACKLOG
+            and _has_sustained_growth(movement)
+            and (subject := _resolve_subject(case, movement)) is not None
+        ):
+            by_workload.setdefault(subject.ref, movement)
+    return by_workload
 
 
-def _grew(moved: Movement) -> bool:
-    if moved.alerted or moved.rose < _TIMES or moved.by < _LEAST[moved.measure] or not moved.points:
+def _has_sustained_growth(movement: Movement) -> bool:
+    if (
+        movement.alerted
+        or movement.rose < _MIN_GROWTH_FACTOR
+        or movement.by < _MIN_INCREASE[movement.measure]
+        or not movement.points
+    ):
         return False
-    values = [value for _, value in moved.points]
-    return median(values[-3:]) >= _STAYS * max(median(values[n : n + 3]) for n in range(max(1, len(values) - 2)))
+    values = [value for _, value in movement.points]
+    return median(values[-3:]) >= _MIN_REMAINING_RATIO * max(
+        median(values[n : n + 3]) for n in range(max(1, len(values) - 2))
+    )
 
 
-def _store(case: Case, moved: Movement) -> Workload | None:
-    """Whom the series is about: a store or who takes its messages; of an exporter the only such store beside it."""
-    subject = _taker(case, moved) or case.by_ref.get(moved.subject)
-    if subject is None or stores.kind_of(subject) in _KINDS[moved.measure] or not _EXPORTS.search(subject.ref):
+def _resolve_subject(case: Case, movement: Movement) -> Workload | None:
+    """Return the server or consumer that a series describes. An exporter maps to its namespace's only such server."""
+    subject = _find_consumer(case, movement) or case.by_ref.get(movement.subject)
+    if (
+        subject is None
+        or stores.kind_of(subject) in _SERVER_KINDS[movement.measure]
+        or not _EXPORTER_NAME.search(subject.ref)
+    ):
         return subject
-    place = subject.namespace
-    found = [w for w in case.workloads if stores.kind_of(w) in _KINDS[moved.measure] and w.namespace == place]
-    return found[0] if len(found) == 1 else subject
+    namespace = subject.namespace
+    servers = [
+        w for w in case.workloads if stores.kind_of(w) in _SERVER_KINDS[movement.measure] and w.namespace == namespace
+    ]
+    return servers[0] if len(servers) == 1 else subject
 
 
-def _taker(case: Case, moved: Movement) -> Workload | None:
-    """The only workload, but for the broker, that measures something of the same queue: who works it off."""
-    queue = next((moved.labels[key] for key in _QUEUES if moved.labels.get(key)), "")
-    if moved.measure is not Measure.BACKLOG or not queue:
+def _find_consumer(case: Case, movement: Movement) -> Workload | None:
+    """Return the queue's consumer: the only workload, apart from brokers and exporters, with metrics for it."""
+    queue = next((movement.labels[key] for key in _QUEUE_LABELS if movement.labels.get(key)), "")
+    if movement.measure is not Measure.BACKLOG or not queue:
         return None
-    users = _users(case).get(queue, set())
-    found = [w for w in case.workloads if w.ref in users and not stores.kind_of(w) and not _EXPORTS.search(w.ref)]
-    return found[0] if len(found) == 1 else None
+    users = _index_workloads_by_queue(case).get(queue, set())
+    consumers = [
+        w for w in case.workloads if w.ref in users and not stores.kind_of(w) and not _EXPORTER_NAME.search(w.ref)
+    ]
+    return consumers[0] if len(consumers) == 1 else None
 
 
 @once
-def _users(case: Case) -> dict[str, set[str]]:
-    found: dict[str, set[str]] = {}
+def _index_workloads_by_queue(case: Case) -> dict[str, set[str]]:
+    by_queue: dict[str, set[str]] = {}
     for group in case.evidence.series.values():
-        for one in group:
-            for key in _QUEUES:
-                if one.labels.get(key):
-                    found.setdefault(one.labels[key], set()).add(subjects_of(case).of(one.labels))
-    return found
+        for series in group:
+            for key in _QUEUE_LABELS:
+                if series.labels.get(key):
+                    by_queue.setdefault(series.labels[key], set()).add(subjects_of(case).of(series.labels))
+    return by_queue
 
 
-_QUEUES = ("queue", "queue_name", "topic")
-_EXPORTS = re.compile(r"export|metrics|burrow|lag", re.IGNORECASE)
+_QUEUE_LABELS = ("queue", "queue_name", "topic")
+_EXPORTER_NAME = re.compile(r"export|metrics|burrow|lag", re.IGNORECASE)
 
 
-def _finding(case: Case, moved: Movement, store: Workload) -> Finding:
-    cause = _CAUSES[moved.measure]
-    heard = [
+def _build_finding(case: Case, movement: Movement, subject: Workload) -> Finding:
+    cause = _CAUSES[movement.measure]
+    errors = [
         (log, line)
         for error in ERRORS
         if error.cause is cause
         for workload in case.workloads
         for log, line in said(case, workload, error.phrases)
     ]
-    takes = moved.measure is Measure.BACKLOG and stores.kind_of(store) not in _KINDS[moved.measure]
-    clients = [store.ref] if takes else [ref for ref, called in calls(case).items() if store.ref in called]
-    what = "messages wait for" if takes else _SAY[moved.measure]
-    taker = _changed(case, clients, moved) if moved.measure is Measure.BACKLOG else None
-    since = f", since the newest revision of {taker.ref}, which works with them" if taker is not None else ""
-    # Who finds nothing in a cache works for it himself, or asks the database.
-    callers = clients if moved.measure is Measure.EVICTIONS else []
-    behind = {ref for caller in callers for ref in calls(case)[caller]}
+    is_consumer = movement.measure is Measure.BACKLOG and stores.kind_of(subject) not in _SERVER_KINDS[movement.measure]
+    clients = [subject.ref] if is_consumer else [ref for ref, called in calls(case).items() if subject.ref in called]
+    prefix = "messages are backing up for" if is_consumer else _SUMMARY_PREFIXES[movement.measure]
+    rolled_out = _find_rolled_out_client(case, clients, movement) if movement.measure is Measure.BACKLOG else None
+    rollout_note = f", since the latest rollout of the client {rolled_out.ref}" if rolled_out is not None else ""
+    # On a cache miss, clients compute the value themselves or query the database.
+    callers = clients if movement.measure is Measure.EVICTIONS else []
+    dependencies = {ref for caller in callers for ref in calls(case)[caller]}
     return of_workload(
         cause,
-        taker or store,
-        confidence=(_EVICTS if moved.measure is Measure.EVICTIONS else 70)
-        + (12 if heard else 0)
-        + (4 if taker is not None else 0),
-        summary=f"{what} {store.ref}: {moved.name} rose from {moved.before:.4g} to {moved.after:.4g} and stays{since}",
-        evidence=[moved.citation, *(citing.of_log(log, line) for log, line in heard[:2])],
-        facts={"dependency": store.name},
-        about=(store, *callers, *(w for w in case.workloads if w.ref in behind and stores.kind_of(w))),
-        # Whoever should take the messages, and does not, is why they wait; or whom he waits for himself.
-        depends_on=_behind(case, store) if takes else clients if moved.measure is Measure.BACKLOG and not taker else (),
+        rolled_out or subject,
+        confidence=(_EVICTION_CONFIDENCE if movement.measure is Measure.EVICTIONS else 70)
+        + (12 if errors else 0)
+        + (4 if rolled_out is not None else 0),
+        summary=(
+            f"{prefix} {subject.ref}: {movement.name} rose from {movement.before:.4g} to {movement.after:.4g} and "
+            "stays "
+            f"high{rollout_note}"
+        ),
+        evidence=[movement.citation, *(citing.of_log(log, line) for log, line in errors[:2])],
+        facts={"dependency": subject.name},
+        about=(subject, *callers, *(w for w in case.workloads if w.ref in dependencies and stores.kind_of(w))),
+        # A backlog is explained by a failing consumer or by one of its dependencies.
+        depends_on=_list_consumer_dependencies(case, subject)
+        if is_consumer
+        else clients
+        if movement.measure is Measure.BACKLOG and not rolled_out
+        else (),
     )
 
 
-_SAY = {
-    Measure.BACKLOG: "messages wait at",
-    Measure.REPLICATION_LAG: "replication is behind at",
-    Measure.EVICTIONS: "entries are thrown away to make room at",
+_SUMMARY_PREFIXES = {
+    Measure.BACKLOG: "messages are backing up in",
+    Measure.REPLICATION_LAG: "replication is lagging on",
+    Measure.EVICTIONS: "entries are being evicted from",
 }
 
 
-def _behind(case: Case, consumer: Workload) -> frozenset[str]:
-    """Whose trouble would keep a consumer from its messages: its own, and that of whom it calls but for the broker."""
-    brokers = {w.ref for w in case.workloads if stores.kind_of(w) in _KINDS[Measure.BACKLOG]}
+def _list_consumer_dependencies(case: Case, consumer: Workload) -> frozenset[str]:
+    """Return the consumer and its dependencies, excluding brokers. A fault in any of them can stall consumption."""
+    brokers = {w.ref for w in case.workloads if stores.kind_of(w) in _SERVER_KINDS[Measure.BACKLOG]}
     return (calls(case).get(consumer.ref, frozenset()) | {consumer.ref}) - brokers
 
 
-def _changed(case: Case, clients: Sequence[str], moved: Movement) -> Workload | None:
-    """The only client of a broker that was rolled out when its messages began to wait."""
-    found = [
+def _find_rolled_out_client(case: Case, clients: Sequence[str], movement: Movement) -> Workload | None:
+    """Return the only broker client that was rolled out when the backlog began to grow."""
+    candidates = [
         w
         for w in case.workloads
         if w.ref in clients and w.recent_rollout and (at := w.revisions[0].since) is not None
-        if moved.since is not None and abs(at.timestamp() - moved.since) <= _SOON
+        if movement.since is not None and abs(at.timestamp() - movement.since) <= _MAX_ROLLOUT_GAP_SECONDS
     ]
-    return found[0] if len(found) == 1 else None
+    return candidates[0] if len(candidates) == 1 else None

@@ -1,4 +1,4 @@
-"""A Job that uses a store began right before the store had trouble: a report, an import, a clean-up."""
+"""A Job, such as a report, import or cleanup, started using a database just before the database degraded."""
 
 from __future__ import annotations
 
@@ -19,58 +19,64 @@ from incident_commander.evidence.health import finished_at
 from incident_commander.evidence.logs.times import time_in
 from incident_commander.ports import Object
 
-_BROUGHT = frozenset({Cause.DATABASE_CONNECTIONS_EXHAUSTED, Cause.DATABASE_LOCK_CONTENTION, Cause.DEPENDENCY_SLOW})
-_SUSPEND = '{"spec":{"suspend":true}}'
-"""Ends its pods: https://kubernetes.io/docs/concepts/workloads/controllers/job/#suspending-a-job."""
-_BEFORE = timedelta(minutes=20)
-"""The symptom, or the first complaint."""
-_HEAD = 80
-"""Characters in which a line has its time."""
-_SELDOM = timedelta(hours=1)
-"""Whoever runs more often than that was there when all was well."""
+_LOAD_CAUSES = frozenset({Cause.DATABASE_CONNECTIONS_EXHAUSTED, Cause.DATABASE_LOCK_CONTENTION, Cause.DEPENDENCY_SLOW})
+_SUSPEND_PATCH = '{"spec":{"suspend":true}}'
+"""Terminates the pods: https://kubernetes.io/docs/concepts/workloads/controllers/job/#suspending-a-job."""
+_MAX_LEAD_TIME = timedelta(minutes=20)
+"""How long before the symptom or the first logged error the Job may have started."""
+_TIMESTAMP_PREFIX_LENGTH = 80
+"""The length of the line prefix that is searched for a timestamp."""
+_MIN_RUN_INTERVAL = timedelta(hours=1)
+"""A Job that runs more often than this also ran while the database was healthy."""
 
 
 def with_user(case: Case, finding: Finding, store: Workload | None) -> Finding:
-    """The finding about that Job, or about the CronJob that starts it; as before where there is not one."""
-    if finding.cause not in _BROUGHT or store is None or finding.object != store.target:
+    """Attribute the finding to a Job or its CronJob if exactly one started just before the failure."""
+    if finding.cause not in _LOAD_CAUSES or store is None or finding.object != store.target:
         return finding
-    said = (time_in(one.value[:_HEAD].encode()) for one in finding.evidence if one.kind is CitationKind.LOG)
-    times = [at for at in (case.symptom_at, *said) if at is not None]
-    found = list(_began(case, store, min(times))) if times else []
-    if len(found) != 1:
+    log_times = (
+        time_in(citation.value[:_TIMESTAMP_PREFIX_LENGTH].encode())
+        for citation in finding.evidence
+        if citation.kind is CitationKind.LOG
+    )
+    times = [at for at in (case.symptom_at, *log_times) if at is not None]
+    jobs = list(_list_overlapping_jobs(case, store, min(times))) if times else []
+    if len(jobs) != 1:
         return finding
-    user, job, since = found[0]
-    remedy = f"Let {user.short} in {user.namespace} run at a quieter hour, in smaller steps, or on a replica."
+    owner, job, since = jobs[0]
+    remedy = f"Run {owner.short} in {owner.namespace} off-peak, in smaller batches, or against a replica."
     if finished_at(job) is None:
-        pause = f"kubectl patch job {fields.name(job)} -n {user.namespace} -p '{_SUSPEND}'"
-        remedy = f"Stop it if it can run again later, at a quieter hour or on a replica: {pause}"
+        pause = f"kubectl patch job {fields.name(job)} -n {owner.namespace} -p '{_SUSPEND_PATCH}'"
+        remedy = f"Suspend the Job if it can be rerun off-peak or against a replica: {pause}"
     return replace(
         finding,
-        object=user.target,
-        summary=f"{finding.summary}; {user.ref} works with it since {since:%H:%M} UTC, right before that",
+        object=owner.target,
+        summary=f"{finding.summary}; {owner.ref} started using it just before, at {since:%H:%M} UTC",
         evidence=(*finding.evidence[:2], citing.of_object(job, "status.startTime"), *finding.evidence[2:]),
         facts={
             **finding.facts,
             "remedy": remedy,
-            "avoid": f"a restart of {store.name}, or of those who wait for it",
+            "avoid": f"restarting {store.name} or its clients",
         },
-        about=finding.about | {user.ref},
+        about=finding.about | {owner.ref},
     )
 
 
-def _began(case: Case, store: Workload, at: datetime) -> Iterator[tuple[Workload, Object, datetime]]:
+def _list_overlapping_jobs(
+    case: Case, server: Workload, onset: datetime
+) -> Iterator[tuple[Workload, Object, datetime]]:
     for job in case.evidence.of(kinds.JOB):
-        since, user = fields.moment(job, "status", "startTime"), case.workload_of(job)
-        if since is None or user is None or not at - _BEFORE <= since <= at:
+        since, owner = fields.moment(job, "status", "startTime"), case.workload_of(job)
+        if since is None or owner is None or not onset - _MAX_LEAD_TIME <= since <= onset:
             continue
-        over, uses = finished_at(job), store.ref in calls(case).get(user.ref, ())
-        if uses and (over is None or over >= at) and not _often(case, user, since):
-            yield user, job, since
+        completed_at, is_client = finished_at(job), server.ref in calls(case).get(owner.ref, ())
+        if is_client and (completed_at is None or completed_at >= onset) and not _runs_frequently(case, owner, since):
+            yield owner, job, since
 
 
-def _often(case: Case, user: Workload, since: datetime) -> bool:
-    """Whether it runs several times an hour, by its schedule or as it did."""
-    if re.match(r"\S*[*,]", fields.text(user.object, "spec", "schedule")):
+def _runs_frequently(case: Case, owner: Workload, since: datetime) -> bool:
+    """Return True if the Job runs several times an hour, according to its schedule or history."""
+    if re.match(r"\S*[*,]", fields.text(owner.object, "spec", "schedule")):
         return True
-    begun = (fields.moment(job, "status", "startTime") for job in case.topology.under(user.object, kinds.JOB))
-    return any(at is not None and timedelta(0) < abs(since - at) < _SELDOM for at in begun)
+    start_times = (fields.moment(job, "status", "startTime") for job in case.topology.under(owner.object, kinds.JOB))
+    return any(at is not None and timedelta(0) < abs(since - at) < _MIN_RUN_INTERVAL for at in start_times)

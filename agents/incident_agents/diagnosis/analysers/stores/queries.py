@@ -1,4 +1,4 @@
-"""Queries take too long at a database: by its own log of slow statements, and by statements that are given up."""
+"""Database queries are slow, according to the slow query log or to statement timeouts."""
 
 from __future__ import annotations
 
@@ -31,108 +31,114 @@ QUESTION = Question(
     needs=Needs(logs=True),
 )
 
-_GIVEN_UP = phrases("StatementTimeout")
-_POOLS = next(error.phrases for error in ERRORS if error.kind == POOL)
-_KINDS = (*RELATIONAL, "mongodb")
-_OFTEN = 3
-_LOGGED, _WAITED_FOR, _SURE = 46, 58, 60
-"""Its own log alone: reports and jobs are slow in every database. Whoever calls it is slow as well. They give it up."""
+_STATEMENT_TIMEOUT = phrases("StatementTimeout")
+_POOL_ERRORS = next(error.phrases for error in ERRORS if error.kind == POOL)
+_DATABASE_KINDS = (*RELATIONAL, "mongodb")
+_MIN_ERRORS = 3
+_LOG_ONLY_CONFIDENCE, _SLOW_CLIENT_CONFIDENCE, _TIMEOUT_CONFIDENCE = 46, 58, 60
+"""Confidence from the slow query log alone (every database has slow reports), with slow clients, and with timeouts."""
 
-_OWN_CLOCK = 84
-"""The same statement again and again, by the database's own clock, which no network delays; and callers wait for it."""
+_SINGLE_STATEMENT_CONFIDENCE = 84
+"""Confidence when clients wait and the database logs one statement as repeatedly slow, which rules out the network."""
 
 
 @dataclass
-class _Slow:
-    """What is known of one database."""
+class _SlowQueries:
+    """The slow query evidence for one database."""
 
     store: Workload
     service: Object | None = None
     slowest: int = 0
     logged: list[tuple[Log, str]] = field(default_factory=list)
-    one: bool = False
-    given_up: dict[str, list[tuple[Log, str]]] = field(default_factory=dict)
+    single_statement: bool = False
+    timeouts: dict[str, list[tuple[Log, str]]] = field(default_factory=dict)
     pooled: set[str] = field(default_factory=set)
     late: set[str] = field(default_factory=set)
-    """Those who call it, and are slow or waited for in vain themselves."""
+    """Clients that are slow themselves, or whose own callers time out."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each database."""
-    found = {w.ref: _Slow(w) for w in case.workloads if stores.kind_of(w) in _KINDS}
-    for slow in found.values():
+    """Yield a finding per database with slow queries."""
+    databases = {w.ref: _SlowQueries(w) for w in case.workloads if stores.kind_of(w) in _DATABASE_KINDS}
+    for slow in databases.values():
         logged = slow_statements(case, slow.store)
-        slow.slowest, slow.logged, slow.one = logged.slowest, list(logged.said), logged.one
-    troubled = {ref for ref, slow in found.items() if slow.logged}
-    late = _late(case) if troubled else frozenset()
-    for caller in case.workloads if found else ():
-        if caller.ref in found:
+        slow.slowest, slow.logged, slow.single_statement = logged.slowest, list(logged.said), logged.one
+    with_slow_log = {ref for ref, slow in databases.items() if slow.logged}
+    slow_clients = _find_slow_workloads(case) if with_slow_log else frozenset()
+    for caller in case.workloads if databases else ():
+        if caller.ref in databases:
             continue
-        given_up = said(case, caller, _GIVEN_UP, often=_OFTEN)
-        sent = slow_statements(case, caller)
-        pooled = bool(said(case, caller, _POOLS, often=_OFTEN))
-        if given_up or sent.said or pooled or caller.ref in late:
-            for service, store in _databases(case, caller, troubled):
-                slow = found[store.ref]
+        timeouts = said(case, caller, _STATEMENT_TIMEOUT, often=_MIN_ERRORS)
+        client_statements = slow_statements(case, caller)
+        pool_exhausted = bool(said(case, caller, _POOL_ERRORS, often=_MIN_ERRORS))
+        if timeouts or client_statements.said or pool_exhausted or caller.ref in slow_clients:
+            for service, server in _identify_database(case, caller, with_slow_log):
+                slow = databases[server.ref]
                 slow.service = service
-                slow.slowest = max(slow.slowest, sent.slowest)
-                slow.given_up |= {caller.ref: [*given_up, *sent.said]} if given_up or sent.said else {}
-                slow.pooled |= {caller.ref} if pooled else set()
-                slow.late |= {caller.ref} & late
-    for slow in found.values():
-        if slow.logged or slow.given_up:
-            yield with_user(case, _finding(slow), slow.store)
+                slow.slowest = max(slow.slowest, client_statements.slowest)
+                slow.timeouts |= (
+                    {caller.ref: [*timeouts, *client_statements.said]} if timeouts or client_statements.said else {}
+                )
+                slow.pooled |= {caller.ref} if pool_exhausted else set()
+                slow.late |= {caller.ref} & slow_clients
+    for slow in databases.values():
+        if slow.logged or slow.timeouts:
+            yield with_user(case, _build_finding(slow), slow.store)
 
 
-def _late(case: Case) -> frozenset[str]:
-    """Workloads that are measured to be slow, or given up by their callers, and wait for no other such workload."""
-    waited = (behind_service(case, s) for s, callers in waited_for(case).values() if callers)
-    late = {*slow_ones(movements(case)), *(w.ref for w in waited if w is not None)}
-    return frozenset(ref for ref in late if not calls(case).get(ref, frozenset()) & late)
+def _find_slow_workloads(case: Case) -> frozenset[str]:
+    """Return the workloads that are slow or time out and that do not depend on another such workload."""
+    timing_out = (behind_service(case, s) for s, callers in waited_for(case).values() if callers)
+    slow = {*slow_ones(movements(case)), *(w.ref for w in timing_out if w is not None)}
+    return frozenset(ref for ref in slow if not calls(case).get(ref, frozenset()) & slow)
 
 
-def _databases(case: Case, caller: Workload, troubled: set[str]) -> list[tuple[Object | None, Workload]]:
-    """The database of a caller; of several, the only one whose own log complains, and none where several are meant."""
-    used = [pair for kind in _KINDS for pair in stores.used_by(case, caller, kind)]
-    behind = {
-        store.ref: (service, store) for service, store in used if store is not None and stores.kind_of(store) in _KINDS
+def _identify_database(case: Case, caller: Workload, with_slow_log: set[str]) -> list[tuple[Object | None, Workload]]:
+    """Return the client's only database, or its only one that logs slow queries. The list is empty if ambiguous."""
+    used = [pair for kind in _DATABASE_KINDS for pair in stores.used_by(case, caller, kind)]
+    databases = {
+        server.ref: (service, server)
+        for service, server in used
+        if server is not None and stores.kind_of(server) in _DATABASE_KINDS
     }
-    meant = {ref: pair for ref, pair in behind.items() if len(behind) == 1 or ref in troubled}
-    return list(meant.values()) if len(meant) == 1 else []
+    candidates = {ref: pair for ref, pair in databases.items() if len(databases) == 1 or ref in with_slow_log}
+    return list(candidates.values()) if len(candidates) == 1 else []
 
 
-_PLAN = (
-    "See how it runs that query (EXPLAIN ANALYZE): an index is missing, or its statistics are old (ANALYZE of the"
-    " tables brings new ones). Until then give callers a longer time limit, or call it less."
+_REMEDY = (
+    "Check the query plan (EXPLAIN ANALYZE) for a missing index or stale statistics (run ANALYZE on the tables). "
+    "Until it is fixed, raise the clients' timeout or run the query less often."
 )
 
 
-def _finding(slow: _Slow) -> Finding:
-    store, callers = slow.store, sorted({*slow.given_up, *slow.pooled, *slow.late})
-    heard = [*slow.logged[:2], *(pair for lines in slow.given_up.values() for pair in lines[:2])]
+def _build_finding(slow: _SlowQueries) -> Finding:
+    server, callers = slow.store, sorted({*slow.timeouts, *slow.pooled, *slow.late})
+    errors = [*slow.logged[:2], *(pair for lines in slow.timeouts.values() for pair in lines[:2])]
     longest = f", up to {slow.slowest / 1000:.1f} s" if slow.slowest else ""
-    waits = f"; {', '.join(callers)} wait for it in vain" if callers else ""
-    confidence = _LOGGED
-    if slow.given_up or slow.pooled:
-        confidence = _SURE + (8 if slow.logged else 0) + (6 if slow.given_up and slow.pooled else 0)
+    client_note = f", delaying {', '.join(callers)}" if callers else ""
+    confidence = _LOG_ONLY_CONFIDENCE
+    if slow.timeouts or slow.pooled:
+        confidence = _TIMEOUT_CONFIDENCE + (8 if slow.logged else 0) + (6 if slow.timeouts and slow.pooled else 0)
     elif slow.late:
-        confidence = _WAITED_FOR + (6 if len(slow.late) > 1 else 0)
-    if slow.logged and slow.one and callers:
-        confidence = max(confidence, _OWN_CLOCK)
-    own = {only_statement(store)} if slow.one else set()
+        confidence = _SLOW_CLIENT_CONFIDENCE + (6 if len(slow.late) > 1 else 0)
+    if slow.logged and slow.single_statement and callers:
+        confidence = max(confidence, _SINGLE_STATEMENT_CONFIDENCE)
+    statement_refs = {only_statement(server)} if slow.single_statement else set()
     facts = {
-        "dependency": store.name,
+        "dependency": server.name,
         "dependent": "/".join(callers[0].split("/")[::2]) if callers else "",
         "latency": f"{slow.slowest} ms" if slow.slowest else "",
         "reason": "SlowQueries",
-        "remedy": _PLAN,
+        "remedy": _REMEDY,
     }
     return Finding(
         cause=Cause.DEPENDENCY_SLOW,
-        object=store.target,
+        object=server.target,
         confidence=confidence,
-        summary=f"queries take too long at {store.ref}{longest}{waits}: {message_of(heard[0][1])}",
-        evidence=tuple(citing.of_log(log, line) for log, line in heard[:5]),
+        summary=f"queries are slow on {server.ref}{longest}{client_note}: {message_of(errors[0][1])}",
+        evidence=tuple(citing.of_log(log, line) for log, line in errors[:5]),
         facts={key: value for key, value in facts.items() if value},
-        about=frozenset({store.ref, *callers, *([reference(slow.service)] if slow.service is not None else []), *own}),
+        about=frozenset(
+            {server.ref, *callers, *([reference(slow.service)] if slow.service is not None else []), *statement_refs}
+        ),
     )

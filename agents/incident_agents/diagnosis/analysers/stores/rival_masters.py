@@ -1,4 +1,4 @@
-"""Two pods of one Redis both take writes, though Sentinel watches that there is one master.
+"""Redis split brain: two pods accept writes although Sentinel should ensure a single master.
 
 Redis writes its role before each line of its log, S for a replica and M for a master:
 https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/ and ``serverLogRaw`` of src/server.c
@@ -18,44 +18,46 @@ from incident_commander.evidence import citing, fields
 from incident_commander.ports import Object
 
 _ROLE = re.compile(r"(?:^|\s)\d{1,7}:(?P<role>[MSX]) \d{1,2} \w{3} \d{4} ")
-_LAST = 50
+_MAX_TAIL_LINES = 50
 
 
 def rival_masters(case: Case) -> Iterator[Finding]:
-    """One finding for each workload."""
+    """Yield a finding per Sentinel-managed Redis or Valkey workload with more than one master."""
     for workload in case.workloads:
         if "redis" not in workload.image and "valkey" not in workload.image:
             continue
-        roles = [(pod, _roles(case, pod)) for pod in workload.ready]
-        masters = [(pod, found["M"]) for pod, found in roles if "M" in found and "S" not in found]
-        if len(masters) > 1 and any("X" in found for _, found in roles):
-            yield _finding(workload, masters)
+        roles = [(pod, _read_roles(case, pod)) for pod in workload.ready]
+        masters = [(pod, pod_roles["M"]) for pod, pod_roles in roles if "M" in pod_roles and "S" not in pod_roles]
+        if len(masters) > 1 and any("X" in pod_roles for _, pod_roles in roles):
+            yield _build_finding(workload, masters)
 
 
-def _roles(case: Case, pod: Object) -> dict[str, Citation]:
-    """The present one of each program in a pod, with the line that says so."""
-    found = {}
+def _read_roles(case: Case, pod: Object) -> dict[str, Citation]:
+    """Map the current role of each Redis process in the pod to the log line that shows it."""
+    roles = {}
     for log in case.logs(pod):
-        for line in reversed(log.lines[-_LAST:] if not log.previous else ()):
-            if (said := _ROLE.search(line)) is not None:
-                found[said["role"]] = citing.of_log(log, line)
+        for line in reversed(log.lines[-_MAX_TAIL_LINES:] if not log.previous else ()):
+            if (match := _ROLE.search(line)) is not None:
+                roles[match["role"]] = citing.of_log(log, line)
                 break
-    return found
+    return roles
 
 
-def _finding(workload: Workload, masters: list[tuple[Object, Citation]]) -> Finding:
+def _build_finding(workload: Workload, masters: list[tuple[Object, Citation]]) -> Finding:
     names = [fields.name(pod) for pod, _ in masters]
     return of_workload(
         Cause.APPLICATION_ERROR,
         workload,
         [pod for pod, _ in masters],
         confidence=84,
-        summary=f"{' and '.join(names)} of {workload.ref} are both master (split brain): what one is told, the other "
-        "does not know",
-        evidence=[cited for _, cited in masters],
+        summary=(
+            f"{' and '.join(names)} of {workload.ref} are both master (split brain): writes to one are not "
+            "replicated to the other"
+        ),
+        evidence=[citation for _, citation in masters],
         facts={
             "remedy": f"Decide which one has the newest data, and make the other its replica: kubectl exec {names[-1]} "
             f"-n {workload.namespace} -- redis-cli REPLICAOF HOST 6379; then sentinel reset on each Sentinel.",
-            "avoid": "making the one with the newer data a replica: that deletes what it alone has",
+            "avoid": "making the pod with the newer data a replica: its unreplicated writes are lost",
         },
     )

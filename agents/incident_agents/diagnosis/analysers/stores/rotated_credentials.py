@@ -1,4 +1,4 @@
-"""Secrets and ConfigMaps changed after a container had read them: an environment is read at the start alone."""
+"""Secrets and ConfigMaps that changed after a container read them into its environment at startup."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from incident_commander.evidence.owners import claims_of
 
 @dataclass(frozen=True, slots=True)
 class Rotated:
-    """What was changed, as ``Kind NAME``, and where that stands."""
+    """A changed Secret or ConfigMap (``name`` is ``Kind NAME``), with evidence and a remedy."""
 
     name: str
     evidence: tuple[Citation, ...]
@@ -29,11 +29,12 @@ class Rotated:
 
 
 def rotated(case: Case, workload: Workload, refused: Sequence[str]) -> Rotated | None:
-    """The latest change of what the environment of a running container is made of, since that container started.
+    """Return the latest change to a running container's environment sources since the container started.
 
-    ``refused``: references of who says so. A pod that has started since then and says so too has read the new one.
+    ``refused`` holds the references of the logs with login errors. A pod that started after the change already has the
+    new value.
     """
-    found: list[tuple[datetime, Rotated]] = []
+    rotations: list[tuple[datetime, Rotated]] = []
     for pod in (pod for pod in workload.living if any(reference(pod) in ref for ref in refused)):
         for container in pods.containers(pod):
             started = fields.moment(container.status, "state", "running", "startedAt")
@@ -41,72 +42,80 @@ def rotated(case: Case, workload: Workload, refused: Sequence[str]) -> Rotated |
                 source = case.find(use.kind, fields.namespace(pod), use.name)
                 edit = last_edit(source)
                 if source is not None and edit is not None and started is not None and edit.at > started:
-                    read = citing.of_object(pod, f"{container.path}.state.running.startedAt")
+                    start_citation = citing.of_object(pod, f"{container.path}.state.running.startedAt")
                     name = f"{use.kind.kind} {use.name}"
-                    evidence = citing.of_object(source, edit.path), read
-                    found.append((edit.at, Rotated(name, evidence, _restart(workload, name))))
-    return max(found, key=lambda pair: pair[0], default=(None, None))[1]
+                    evidence = citing.of_object(source, edit.path), start_citation
+                    rotations.append((edit.at, Rotated(name, evidence, _advise_restart(workload, name))))
+    return max(rotations, key=lambda pair: pair[0], default=(None, None))[1]
 
 
 def read_anew(case: Case, workload: Workload, store: Workload) -> Rotated | None:
-    """Where Secrets cannot be looked at: one that both read, the client at its start, the store since.
+    """Infer the rotation of an uncollected Secret that the client read at startup and the server read later.
 
-    The store has started later, or has it as a file, which the kubelet keeps up to date.
+    The server either started later or mounts the Secret as a file, which the kubelet keeps up to date.
     """
-    own, its = _starts(workload), _starts(store)
-    if not own or not its:
+    client_starts, server_starts = _list_start_times(workload), _list_start_times(store)
+    if not client_starts or not server_starts:
         return None
-    mine, theirs = (read_by(fields.mapping(one.living[0], "spec")) for one in (workload, store))
-    for (kind, name), at_start in mine.items():
-        unseen = kind == kinds.SECRET and case.find(kind, workload.namespace, name) is None
-        anew = (kind, name) in theirs and (max(own) < min(its) or not theirs[kind, name])
-        if unseen and at_start and anew and store.namespace == workload.namespace:
-            evidence = tuple(citing.of_object(one.living[0], "status.startTime") for one in (workload, store))
-            return Rotated(f"Secret {name}", evidence, _restart(workload, f"Secret {name}"))
+    client_sources, server_sources = (read_by(fields.mapping(reader.living[0], "spec")) for reader in (workload, store))
+    for (kind, name), at_start in client_sources.items():
+        uncollected = kind == kinds.SECRET and case.find(kind, workload.namespace, name) is None
+        reloaded = (kind, name) in server_sources and (
+            max(client_starts) < min(server_starts) or not server_sources[kind, name]
+        )
+        if uncollected and at_start and reloaded and store.namespace == workload.namespace:
+            evidence = tuple(citing.of_object(reader.living[0], "status.startTime") for reader in (workload, store))
+            return Rotated(f"Secret {name}", evidence, _advise_restart(workload, f"Secret {name}"))
     return None
 
 
-def _starts(workload: Workload) -> list[datetime]:
+def _list_start_times(workload: Workload) -> list[datetime]:
     running = (container.status for pod in workload.living for container in pods.containers(pod))
     return [at for status in running if (at := fields.moment(status, "state", "running", "startedAt")) is not None]
 
 
-def _restart(workload: Workload, source: str) -> str:
-    """So that it is read again."""
+def _advise_restart(workload: Workload, source: str) -> str:
+    """Return the remedy that restarts the workload to reload the source."""
     restart = f"kubectl rollout restart {workload.short} -n {workload.namespace}"
-    return Remedy(f"Restart {workload.short}, so it reads {source} again: {restart}", target=workload.short)
+    return Remedy(f"Restart {workload.short} to reload {source}: {restart}", target=workload.short)
 
 
 @dataclass(frozen=True, slots=True)
 class Unread:
-    """What a store, or a pooler before one, has not read since it was changed. ``kept``: its data has the old one."""
+    """Changed credentials that a database or pooler has not loaded. ``kept`` means its volume has the old password."""
 
     words: str
     remedy: str
     kept: bool
 
 
-_OLD_VOLUME = "the volume of {} was set up before, and keeps the password that it was given first"
-_ALTER = (
-    "Set the password of the Secret in {} too (ALTER USER ... PASSWORD): it reads the Secret for an empty volume alone."
+_OLD_VOLUME_SUMMARY = "the volume of {} was already initialised and still has its original password"
+_ALTER_USER_REMEDY = (
+    "Apply the Secret's password in {} too (ALTER USER ... PASSWORD): the database reads the Secret only when it "
+    "initialises an empty volume."
 )
 
 
 def unread(case: Case, store: Workload) -> Unread | None:
-    """Images make the users of a database from a Secret when its volume is empty, and never again."""
+    """Detect a server that still uses old credentials. Database images create users only on an empty volume."""
     source = outdated(store)
     if not source:
-        skipped = any(any(listened.holding(("skipping initialization",))) for listened in case.listen_to(store))
+        skipped = any(any(indexed_log.holding(("skipping initialization",))) for indexed_log in case.listen_to(store))
         return (
-            Unread(_OLD_VOLUME.format(store.short), Remedy(_ALTER.format(store.short), target=store.short), kept=True)
+            Unread(
+                _OLD_VOLUME_SUMMARY.format(store.short),
+                Remedy(_ALTER_USER_REMEDY.format(store.short), target=store.short),
+                kept=True,
+            )
             if skipped
             else None
         )
-    words = f"{source} was changed after {store.short} had read it"
+    summary = f"{source} was changed after {store.short} had read it"
     if any(claims_of(pod) for pod in store.living):
         remedy = Remedy(
-            f"Set the new password in {store.short} as well (ALTER USER): it reads {source} for an empty volume alone.",
+            f"Set the new password in {store.short} as well (ALTER USER): it reads {source} only when it initialises "
+            "an empty volume.",
             target=store.short,
         )
-        return Unread(words, remedy, kept=True)
-    return Unread(words, _restart(store, source), kept=False)
+        return Unread(summary, remedy, kept=True)
+    return Unread(summary, _advise_restart(store, source), kept=False)

@@ -14,69 +14,77 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import fields
 from incident_commander.evidence.sessions import Holder, holders
 
-_NEARLY, _FULL = 0.8, 0.9
-"""Of max_connections; the last ones are kept for superusers."""
-_SURE = 84
+_NEARLY_FULL_RATIO, _FULL_RATIO = 0.8, 0.9
+"""Fractions of max_connections. The last few connections are reserved for superusers."""
+_CONFIDENCE = 84
 
 
 def leaked(case: Case) -> Iterator[Finding]:
-    """By the exporter alone, for those who read no logs, and before anybody is refused."""
-    for store in case.workloads if case.evidence.series else ():
-        found = _held(case, store)
-        if found is None or not found[1].fills(_NEARLY):
+    """Yield findings from exporter metrics alone, which works without logs and before clients are refused."""
+    for server in case.workloads if case.evidence.series else ():
+        top = _find_top_holder(case, server)
+        if top is None or not top[1].fills(_NEARLY_FULL_RATIO):
             continue
-        leaker, held = found
-        sick = (w for w in case.workloads if store.ref in calls(case)[w.ref] and case.sick_of(w))
-        refused = list(sick) if held.fills(_FULL) else []
-        full = of_workload(
+        leaker, holder = top
+        unhealthy = (w for w in case.workloads if server.ref in calls(case)[w.ref] and case.sick_of(w))
+        refused = list(unhealthy) if holder.fills(_FULL_RATIO) else []
+        finding = of_workload(
             Cause.DATABASE_CONNECTIONS_EXHAUSTED,
             leaker,
             [],
-            confidence=_SURE,
-            summary=f"{store.name} allows {held.limit}",
+            confidence=_CONFIDENCE,
+            summary=f"{server.name} allows {holder.limit}",
             evidence=[],
-            facts={"dependency": store.name},
-            about=[leaker, store, *refused, *(pod for w in refused for pod in case.sick_of(w))],
+            facts={"dependency": server.name},
+            about=[leaker, server, *refused, *(pod for w in refused for pod in case.sick_of(w))],
         )
-        yield _told(full, leaker, held)
+        yield _add_holder(finding, leaker, holder)
 
 
 def with_holder(case: Case, finding: Finding, store: Workload) -> Finding:
-    """The finding about whom the store's exporter names; as before where it names nobody."""
-    found = _held(case, store)
-    return _told(finding, *found) if found is not None else finding
+    """Attribute the finding to the client that holds most sessions, if the exporter identifies one."""
+    top = _find_top_holder(case, store)
+    return _add_holder(finding, *top) if top is not None else finding
 
 
-def _told(finding: Finding, caller: Workload, held: Holder) -> Finding:
-    """Transactions that stay open are a leak, which a restart ends. A large pool would only fill again."""
-    if held.leaks:
-        how = ", in transactions that it does not end"
+def _add_holder(finding: Finding, caller: Workload, holder: Holder) -> Finding:
+    """Add the session holder and advice. A restart clears leaked transactions, but a large pool would refill."""
+    if holder.leaks:
+        detail = ", idle in open transactions"
         restart = f"kubectl rollout restart {caller.kind}/{caller.name} -n {caller.namespace}"
-        advice = {"leaks": "true", "remedy": f"Restart it: {restart}. Then set idle_in_transaction_session_timeout."}
+        advice = {
+            "leaks": "true",
+            "remedy": f"Restart the client: {restart}. Then set idle_in_transaction_session_timeout.",
+        }
     else:
-        how, advice = "", {"remedy": f"Let {caller.short} keep fewer: a smaller pool, or PgBouncer."}
+        detail, advice = "", {"remedy": f"Reduce the connections of {caller.short} with a smaller pool or PgBouncer."}
     return replace(
         finding,
         object=caller.target,
-        summary=f"{caller.ref} holds {held.count} of {held.total} sessions{how}: {finding.summary}",
-        evidence=(held.cited, *finding.evidence),
-        facts={**finding.facts, **advice, "avoid": "a restart of the database, or of those who get none"},
+        summary=f"{caller.ref} holds {holder.count} of {holder.total} sessions{detail}: {finding.summary}",
+        evidence=(holder.cited, *finding.evidence),
+        facts={**finding.facts, **advice, "avoid": "restarting the database or the refused clients"},
         about=finding.about | {caller.ref},
     )
 
 
-def _held(case: Case, store: Workload) -> tuple[Workload, Holder] | None:
-    """Find the client that holds most sessions of a PostgreSQL store.
+def _find_top_holder(case: Case, server: Workload) -> tuple[Workload, Holder] | None:
+    """Find the client that holds most sessions of a PostgreSQL database.
 
     A standalone exporter may monitor any database. It applies only to the namespace's sole PostgreSQL, and only to
-    clients of that store.
+    clients of that database.
     """
-    if stores.kind_of(store) != "postgresql":
+    if stores.kind_of(server) != "postgresql":
         return None
-    beside = {w.name: w for w in case.workloads if w.namespace == store.namespace and w is not store}
-    only = not any(stores.kind_of(w) == "postgresql" for w in beside.values())
-    own = {fields.name(pod) for pod in store.pods}
-    named = (one for one in holders(case.evidence, store.namespace) if one.name in beside)
-    clients = (one for one in named if one.exporter in own or (only and store.ref in calls(case)[beside[one.name].ref]))
-    held = max(clients, key=lambda one: one.count, default=None)
-    return (beside[held.name], held) if held is not None else None
+    workloads = {w.name: w for w in case.workloads if w.namespace == server.namespace and w is not server}
+    is_only_database = not any(stores.kind_of(w) == "postgresql" for w in workloads.values())
+    database_pods = {fields.name(pod) for pod in server.pods}
+    candidates = (holder for holder in holders(case.evidence, server.namespace) if holder.name in workloads)
+    clients = (
+        holder
+        for holder in candidates
+        if holder.exporter in database_pods
+        or (is_only_database and server.ref in calls(case)[workloads[holder.name].ref])
+    )
+    top = max(clients, key=lambda holder: holder.count, default=None)
+    return (workloads[top.name], top) if top is not None else None
