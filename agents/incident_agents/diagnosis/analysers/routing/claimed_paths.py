@@ -68,10 +68,6 @@ def contested(case: Case) -> Iterator[Finding]:
     yield from findings.values()
 
 
-def _since(claim: _Claim) -> str:
-    return fields.text(claim.route, "metadata", "creationTimestamp")
-
-
 def _has_conflict(case: Case, newer: _Claim, older: _Claim) -> bool:
     if newer.route is older.route or newer.backend == older.backend:
         return False
