@@ -75,7 +75,7 @@ def test_an_entrance_that_speaks_another_protocol_than_its_backend_is_told_which
     ],
 )
 def test_no_protocol_is_blamed_where_both_agree_requests_get_through_or_one_side_is_not_known(made: Shop) -> None:
-    assert not any("speaks" in one.summary for one in made.diagnose().hypotheses)
+    assert not any(" sends " in one.summary for one in made.diagnose().hypotheses)
 
 
 def test_a_caller_that_was_given_the_wrong_scheme_is_told_the_right_one() -> None:
@@ -104,9 +104,9 @@ def routed(spec: dict[str, Any], *, policy: bool = False, statuses: str = "502 5
 @pytest.mark.parametrize(
     ("made", "speaks", "helps"),
     [
-        (routed(TLS_PROBE), "probably speaks plain HTTP", "Create a BackendTLSPolicy for Service orders"),
-        (routed({"readinessProbe": {"grpc": {"port": 8080}}}), "speaks plain HTTP", "appProtocol: kubernetes.io/h2c"),
-        (routed(PLAIN_PROBE, policy=True), "door speaks HTTPS", "out of BackendTLSPolicy secure"),
+        (routed(TLS_PROBE), "probably sends plain HTTP", "Create a BackendTLSPolicy for Service orders"),
+        (routed({"readinessProbe": {"grpc": {"port": 8080}}}), "sends plain HTTP", "appProtocol: kubernetes.io/h2c"),
+        (routed(PLAIN_PROBE, policy=True), "door sends HTTPS", "from BackendTLSPolicy secure"),
     ],
 )
 def test_a_route_that_speaks_another_protocol_than_its_backend_is_told_which(
@@ -129,4 +129,4 @@ def test_a_route_that_speaks_another_protocol_than_its_backend_is_told_which(
     ],
 )
 def test_no_route_is_blamed_that_was_told_the_protocol_or_gets_requests_through(made: Shop) -> None:
-    assert not any("speaks" in one.summary for one in made.diagnose().hypotheses)
+    assert not any(" sends " in one.summary for one in made.diagnose().hypotheses)

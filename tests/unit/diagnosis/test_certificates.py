@@ -38,7 +38,10 @@ def test_a_single_refusal_that_ends_a_program_is_traced_to_a_search_domain() -> 
     said = 'FATAL Get "https://api.stripe.com/v1": x509: certificate is valid for *.lab.acme.net, not api.stripe.com'
     made.logs = [log(pod, said, container="orders", previous=True)]
     resolver = Note("resolv.conf", ("search shop.svc.cluster.local lab.acme.net",))
-    assert "as api.stripe.com.lab.acme.net first" in made.diagnose(notes=[resolver]).hypotheses[0].facts["remedy"]
+    assert (
+        "first looked up as api.stripe.com.lab.acme.net"
+        in made.diagnose(notes=[resolver]).hypotheses[0].facts["remedy"]
+    )
     assert "If the server is not yours" in made.diagnose().hypotheses[0].facts["remedy"]
 
 

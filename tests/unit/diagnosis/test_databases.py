@@ -371,7 +371,7 @@ def test_who_came_last_is_named_where_a_database_has_no_connection_left(minutes:
     found = made.diagnose()
     top = found.hypotheses[0]
     assert top.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED, told(found)
-    assert ("newest among its callers: Deployment/shop/audit" in top.summary) is named, told(found)
+    assert ("newest client: Deployment/shop/audit" in top.summary) is named, told(found)
 
 
 def test_a_store_that_waits_for_space_is_why_its_callers_wait() -> None:

@@ -39,7 +39,7 @@ def stopped(
 def test_a_consumer_that_lost_its_thread_is_named_with_what_ended_it(trace: tuple[str, ...], said: str) -> None:
     (top,) = stopped(*trace)
     assert str(top.object) == "Deployment/shop/orders"
-    assert f"ended its thread {said}, and it has logged nothing for 12 min" in top.summary
+    assert f"killed its thread {said}, and it has logged nothing for 12 min" in top.summary
     assert "Restart orders" in top.facts["remedy"]
 
 

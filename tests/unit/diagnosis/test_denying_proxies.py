@@ -26,7 +26,7 @@ def test_the_caller_is_to_be_changed_whose_release_lost_its_exemptions():
     made = shop()
     made.release("web", 300, template=template("web", tier("web", "web:7", 8000, NO_PROXY="orders")))
     (found,) = denied(made)
-    assert found.facts["remedy"] == "Put orders:8080 back into NO_PROXY of Deployment/web."
+    assert found.facts["remedy"] == "Add orders:8080 back to NO_PROXY of Deployment/web."
 
 
 @pytest.mark.parametrize("how", [{"client": "10.9.9.9"}, {"words": "INFO served"}], ids=["a stranger", "it is well"])

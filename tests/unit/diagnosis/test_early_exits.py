@@ -24,7 +24,7 @@ def test_pods_have_to_serve_on_until_everybody_knows_that_they_go() -> None:
     made, note = released()
     top = made.diagnose(notes=[note]).hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.GATEWAY_MISROUTED, "Deployment/shop/web")
-    assert "6 failed while they were replaced" in top.summary
+    assert "6 requests failed" in top.summary
     assert "preStop hook" in top.facts["remedy"]
 
 
@@ -35,4 +35,4 @@ def test_pods_have_to_serve_on_until_everybody_knows_that_they_go() -> None:
 )
 def test_else_they_are_no_reason(since: float, container: dict[str, object]) -> None:
     made, note = released(since=since, **container)
-    assert not any("told to end" in one.summary for one in made.diagnose(notes=[note]).hypotheses)
+    assert not any("SIGTERM" in one.summary for one in made.diagnose(notes=[note]).hypotheses)

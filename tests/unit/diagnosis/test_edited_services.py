@@ -45,7 +45,7 @@ def test_it_is_sure_enough_to_be_taken_back(told: str, suffers: bool) -> None:
     found = [h for h in diagnose(held, None, NOW).hypotheses if h.cause is Cause.SERVICE_WRONG_PORT]
     sure = [h for h in found if h.confidence >= PLANNED_FROM]
     assert bool(sure) is (suffers and told != "nobody"), found
-    assert all("before somebody edited it" in h.summary for h in sure)
+    assert all("before it was edited" in h.summary for h in sure)
 
 
 def test_who_is_asked_about_a_caller_sees_it_though_no_log_is_read() -> None:

@@ -43,7 +43,7 @@ def test_an_ingress_with_a_risky_annotation_is_ignored(annotation: str, group: s
     made.logs.append(log(made.pods["edge"], *lines, container="nginx"))
     top = diagnose(made.evidence(), None, NOW).hypotheses[0]
     assert (top.cause is Cause.GATEWAY_MISROUTED and top.confidence >= BAR) is ignored
-    assert not ignored or f"without the annotation {annotation}" in top.facts["remedy"]
+    assert not ignored or f"Remove the annotation {annotation}" in top.facts["remedy"]
 
 
 @pytest.mark.parametrize("named", [True, False])
@@ -104,9 +104,9 @@ def test_metallb_does_not_read_its_old_configuration_any_more() -> None:
 def test_pods_only_on_nodes_that_load_balancers_leave_out_are_not_reached() -> None:
     made = balanced(externalTrafficPolicy="Local")
     made.nodes[0]["metadata"]["labels"] = {"node.kubernetes.io/exclude-from-external-load-balancers": ""}
-    assert "is reached by nobody" in made.diagnose().hypotheses[0].summary
+    assert "excluded from load balancers" in made.diagnose().hypotheses[0].summary
     made.services["web"]["spec"]["externalTrafficPolicy"] = "Cluster"
-    assert all("is reached by nobody" not in h.summary for h in made.diagnose().hypotheses)
+    assert all("excluded from load balancers" not in h.summary for h in made.diagnose().hypotheses)
 
 
 def test_an_address_without_an_advertisement_is_announced_by_nobody() -> None:

@@ -107,7 +107,7 @@ def test_what_only_logs_tell_is_not_ruled_out_without_them() -> None:
         {e.question: e.answered for e in without_finding(Evidence(None, NOW, POD_AND_EVENTS, logs))}
         for logs in ((), (spoken,))
     )
-    question = next(q for q in silent if q.startswith("A database, a cache"))
+    question = next(q for q in silent if q.startswith("A database, cache"))
     assert not silent[question]
     assert heard[question]
 

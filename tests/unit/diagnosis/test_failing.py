@@ -166,5 +166,5 @@ def test_a_pool_that_empties_right_after_a_release_is_told_with_that_release() -
     empty = "ERROR TimeoutError: QueuePool limit of size 5 overflow 2 reached, connection timed out, timeout 3.00"
     new, old = (logs(empty, one_in=2, rolled_out=one).diagnosis.hypotheses[0] for one in (True, False))
     assert new.cause is old.cause is Cause.DATABASE_CONNECTIONS_EXHAUSTED
-    assert "newest revision" in new.summary
-    assert "newest revision" not in old.summary
+    assert "latest rollout" in new.summary
+    assert "latest rollout" not in old.summary

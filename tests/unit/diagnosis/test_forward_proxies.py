@@ -23,10 +23,10 @@ def speaks(line: str, *, times: int = 20) -> Shop:
 @pytest.mark.parametrize(
     ("line", "how"),
     [
-        (f"{ABROAD}proxyconnect tcp: dial tcp 10.0.7.9:3128: i/o timeout", "does not answer"),
-        (f"{REFUSED}ProxyError('Unable to connect to proxy', OSError('Connection refused')))", "does not answer"),
+        (f"{ABROAD}proxyconnect tcp: dial tcp 10.0.7.9:3128: i/o timeout", "does not respond"),
+        (f"{REFUSED}ProxyError('Unable to connect to proxy', OSError('Connection refused')))", "does not respond"),
         (f"{REFUSED}ProxyError('Cannot connect.', OSError('Tunnel connection failed: 407 Proxy')))", "refuses"),
-        ("tunneling socket could not be established, cause=connect ECONNREFUSED 10.0.7.9:3128", "does not answer"),
+        ("tunneling socket could not be established, cause=connect ECONNREFUSED 10.0.7.9:3128", "does not respond"),
         ('Unable to tunnel through proxy. Proxy returns "HTTP/1.1 403 Forbidden"', "refuses"),
         ("curl: (56) Received HTTP code 403 from proxy after CONNECT", "refuses"),
     ],

@@ -116,5 +116,5 @@ def test_a_sidecar_that_meets_connections_just_closed_is_no_fault_of_the_network
     made.logs.append(log(made.pods["web"], *lines, container="istio-proxy"))
     top = made.diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.RESOURCE_LIMIT_REACHED, "Deployment/shop/orders")
-    assert "the proxy in front keeps them for 3600" in top.summary
+    assert "the proxy keeps them for 3600" in top.summary
     assert "keepAliveTimeout" in top.facts["remedy"]

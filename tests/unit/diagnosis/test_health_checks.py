@@ -21,7 +21,7 @@ def entrance() -> Shop:
 def test_where_nobody_set_a_path_the_root_is_asked() -> None:
     top = entrance().diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.GATEWAY_MISROUTED, "Ingress/shop/front")
-    assert "its health check asks / " in top.summary
+    assert "its health check requests / " in top.summary
     assert "BackendConfig" in top.facts["remedy"]
 
 

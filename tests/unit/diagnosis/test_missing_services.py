@@ -42,14 +42,14 @@ def test_what_journals_remember_comes_back_as_it_was() -> None:
     found = without_orders(before)
     assert "it was deleted at" in found.summary
     assert found.facts["remedy"] == (
-        f"Create it again: kubectl expose deployment/orders -n {NS} --name=orders --port=81 --target-port=main "
+        f"Recreate the Service: kubectl expose deployment/orders -n {NS} --name=orders --port=81 --target-port=main "
         "--selector=app=orders,tier=back"
     )
 
 
 def test_else_callers_say_where_they_look_for_it() -> None:
     assert without_orders().facts["remedy"] == (
-        f"Create it for them: kubectl expose deployment/orders -n {NS} --name=orders --port=8080 --target-port=8080"
+        f"Create the Service: kubectl expose deployment/orders -n {NS} --name=orders --port=8080 --target-port=8080"
     )
 
 

@@ -42,7 +42,7 @@ def verdict(*minutes: float, host: str = "db.shop") -> Hypothesis:
 def test_the_job_that_began_right_before_is_named_instead_of_the_database() -> None:
     top = verdict(9)
     assert (top.cause, str(top.object)) == (Cause.DATABASE_LOCK_CONTENTION, "CronJob/reports/report")
-    assert "quieter hour" in top.facts["remedy"]
+    assert "off-peak" in top.facts["remedy"]
     assert "kubectl patch job report-0 -n reports" in top.facts["remedy"]
 
 

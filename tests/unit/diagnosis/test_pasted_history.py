@@ -46,7 +46,7 @@ def test_a_host_is_not_said_to_be_no_service_where_none_were_read() -> None:
     pods = PODS.replace("1/1     Running", "0/1     Running")
     told = diagnosed(f"{pods}$ kubectl logs books-0\nERROR dial tcp ledger:5432: connect: connection refused\n")
     (down,) = (one for one in told.hypotheses if one.cause is Cause.DEPENDENCY_DOWN)
-    assert "no Service" not in down.summary
+    assert "not a Service" not in down.summary
 
 
 def logged(*lines: str) -> str:

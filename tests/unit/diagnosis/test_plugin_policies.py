@@ -60,7 +60,7 @@ def test_who_is_denied_one_thing_reaches_the_api_server_no_more() -> None:
     elsewhere = {"key": "k8s:io.kubernetes.pod.namespace", "operator": "NotIn", "values": ["provisioner"]}
     top = first(CILIUM, said=lost, endpointSelector={"matchExpressions": [elsewhere]}, egressDeny=deny)
     assert (top.cause, top.object and top.object.name) == (Cause.NETWORK_POLICY_BLOCKS, "baseline")
-    assert "the API server, which answers others" in top.summary
+    assert "the API server, which other clients can reach" in top.summary
     assert "enableDefaultDeny: {egress: false}" in top.facts["remedy"]
     other = {**elsewhere, "operator": "In"}
     found = first(CILIUM, said=lost, endpointSelector={"matchExpressions": [other]}, egressDeny=deny)

@@ -223,7 +223,7 @@ def test_an_ingress_whose_certificate_is_not_there_is_named() -> None:
     assert "Create Secret web-tls in namespace shop, with a certificate for shop.example.com" in top.facts["remedy"]
     elsewhere = {"apiVersion": "v1", "kind": "Secret", "metadata": meta("web-tls") | {"namespace": "cdn"}}
     made.more.append(elsewhere)
-    assert "as a copy of that in cdn" in made.diagnose().hypotheses[0].facts["remedy"]
+    assert "as a copy of the one in cdn" in made.diagnose().hypotheses[0].facts["remedy"]
     made.more.remove(elsewhere)
     made.logs = [log(made.pods["web"], *["ERROR 500 GET / fernet.InvalidToken"] * 3, container="web")]
     assert made.diagnose().hypotheses[0].cause is Cause.APPLICATION_ERROR, "a program says what ails it"
@@ -242,7 +242,9 @@ def test_neither_the_resolvers_address_nor_a_word_of_the_sentence_is_taken_for_a
     assert "resolving" not in {address.host for address in hosts(line)}
 
 
-@pytest.mark.parametrize(("makes", "advice"), [("web-tls", "See why Certificate site"), ("admin-tls", "Create Secret")])
+@pytest.mark.parametrize(
+    ("makes", "advice"), [("web-tls", "Check why Certificate site"), ("admin-tls", "Create Secret")]
+)
 def test_nobody_is_told_to_make_a_secret_that_is_to_be_issued(makes, advice):
     made = shop()
     made.has_secret("another")

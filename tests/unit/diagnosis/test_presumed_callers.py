@@ -102,7 +102,7 @@ def test_what_serves_and_is_called_by_nobody_known_stays_a_bystander(kind):
 def test_so_is_the_port_that_it_asks_for_and_an_edit_took_away(told):
     edited(made := shop(), ports=[{"port": 8081, "targetPort": 8080}])
     top = diagnose(seen(made, CUT - 20, **told), None, NOW).hypotheses[0]
-    assert (top.cause, "no longer offers port 8080" in top.summary) == (Cause.SERVICE_WRONG_PORT, True), top
+    assert (top.cause, "no longer exposes port 8080" in top.summary) == (Cause.SERVICE_WRONG_PORT, True), top
 
 
 def test_a_caller_that_was_just_released_may_have_brought_the_old_port_back():
@@ -112,4 +112,4 @@ def test_a_caller_that_was_just_released_may_have_brought_the_old_port_back():
     made.more.append(replica_set(web, "6d4b75cb6d", replicas=1, revision=2, age=CUT))
     made.more.append(replica_set(web, "5c9d8f7b66", replicas=0, ready=0, template=template("web")))
     found = diagnose(seen(made, CUT - 20, script=SCRIPT.format("")), None, NOW).hypotheses
-    assert not [one for one in found if "no longer offers" in one.summary]
+    assert not [one for one in found if "no longer exposes" in one.summary]

@@ -173,7 +173,7 @@ class TestRoutes:
             log(made.pods["web"], *["GET http://orders:8080/: Connection refused"] * 4, container="web"),
         ]
         top = made.diagnose().hypotheses[0]
-        assert "orders listens at port 8080 of its own pod alone (127.0.0.1)" in top.summary
+        assert "orders listens on port 8080 only on loopback (127.0.0.1)" in top.summary
         assert "Running on" in top.evidence[0].value
 
     def test_a_selector_that_takes_in_another_workload_has_a_part_of_the_calls_refused(self) -> None:

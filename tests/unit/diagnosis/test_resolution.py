@@ -242,7 +242,7 @@ def test_a_service_of_another_namespace_that_was_renamed_is_found_by_who_is_behi
     made.logs.append(log(made.pods["orders"], *[gone] * 6, container="orders"))
     top = made.diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.DNS_RESOLUTION_FAILURE, "Service/stores/db-main")
-    assert "db-main leads there" in top.summary
+    assert "db-main selects that workload" in top.summary
     assert "db-main" in top.facts["remedy"]
 
 

@@ -10,7 +10,7 @@ from tests.unit.diagnosis.shop import shop
 from tests.unit.planning.case import find, hypothesis
 
 REFUSED = 'pq: password authentication failed for user "orders"'
-AT_START = "changed after it had started"
+AT_START = "changed after the client started"
 
 
 def refused(*, changed: float, by: str = "env") -> Hypothesis:

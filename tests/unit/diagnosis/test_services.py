@@ -92,7 +92,7 @@ def test_a_service_that_still_selects_the_version_before_is_wrong_not_that_versi
     made.endpoints["orders"] = ()
     top = made.diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.SERVICE_SELECTS_NOTHING, "Service/shop/orders")
-    assert "Deployment/shop/db has labels close to it" in top.summary
+    assert "Deployment/shop/db has similar labels" in top.summary
 
 
 def test_a_service_of_another_transport_protocol_reaches_nobody() -> None:
@@ -203,7 +203,7 @@ def test_callers_that_ask_a_port_which_a_service_does_not_offer_are_told_the_rig
         log(made.pods["orders"], *["ERROR dial tcp web:81: connect: connection refused"] * 5, container="orders")
     )
     found = next(one for one in made.diagnose().hypotheses if one.cause is Cause.SERVICE_WRONG_PORT)
-    assert "to port 80, or add port 81 to Service web" in found.facts["remedy"]
+    assert "use port 80, or add port 81 to Service web" in found.facts["remedy"]
 
 
 def test_a_port_at_which_a_store_has_answered_is_not_wrong_whatever_its_pods_declare():

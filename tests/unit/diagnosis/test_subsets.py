@@ -28,14 +28,14 @@ def verdict(version: str, *, subset: str = "stable", weight: int = 100, match: b
 def test_a_subset_that_a_release_has_emptied_is_named_with_the_label_that_is_missing() -> None:
     top = verdict("7.0.0")
     assert (top.cause, str(top.object)) == (Cause.GATEWAY_MISROUTED, "DestinationRule/shop/orders")
-    assert "wants the label version=stable" in top.summary
+    assert "requires the label version=stable" in top.summary
     assert "version=7.0.0" in top.facts["remedy"]
 
 
 def test_a_subset_that_nobody_defines_is_a_matter_of_the_route() -> None:
     top = verdict("stable", subset="stabel")
     assert str(top.object) == "VirtualService/shop/orders"
-    assert "there are stable" in top.summary
+    assert "subsets are stable" in top.summary
 
 
 @pytest.mark.parametrize("more", [{"version": "stable"}, {"version": "7.0.0", "weight": 0}])

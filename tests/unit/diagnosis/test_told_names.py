@@ -20,10 +20,10 @@ def asks(line: str, **env: str) -> Shop:
 def test_the_servers_have_to_tell_their_full_names() -> None:
     top = asks(LOST, KAFKA="broker.kafka.svc.cluster.local:9092").diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.DEPENDENCY_ADDRESS_WRONG, "Deployment/shop/orders")
-    assert "known in namespace kafka alone" in top.summary
-    assert "broker-1.broker-headless.kafka.svc.cluster.local: advertised.listeners" in top.facts["remedy"]
+    assert "resolves only in namespace kafka" in top.summary
+    assert "broker-1.broker-headless.kafka.svc.cluster.local (for Kafka: advertised.listeners)" in top.facts["remedy"]
 
 
 def test_a_name_that_it_was_given_itself_is_its_own_mistake() -> None:
     found = asks(LOST, KAFKA_BROKERS="broker-1.broker-headless:9092").diagnose()
-    assert not any("was told to call" in one.summary for one in found.hypotheses)
+    assert not any("was redirected to" in one.summary for one in found.hypotheses)

@@ -36,13 +36,13 @@ def test_an_alias_of_a_name_that_nobody_knows_is_the_alias_fault() -> None:
     _asks(made, "web", "orders")
     top = _top(made)
     assert str(top.object) == "Service/shop/orders"
-    assert "is an alias of odrers.shop.svc.cluster.local, a name that nobody knows" in top.summary
+    assert "is an alias of odrers.shop.svc.cluster.local, which does not resolve" in top.summary
 
 
 def test_pods_that_are_named_below_another_service_are_not_found_below_this_one() -> None:
     top = _top(_peers(subdomain="orders-peers", publish=True))
     assert str(top.object) == "Deployment/shop/orders"
-    assert "are named below orders-peers, not below the Service orders" in top.summary
+    assert "under orders-peers, not under Service orders" in top.summary
 
 
 def test_pods_that_need_each_other_to_become_ready_have_no_names_before() -> None:

@@ -43,8 +43,8 @@ API = ingress("api", "shop.example", "/api")
 def test_the_one_that_was_changed_has_to_get_its_host_back() -> None:
     top = probed("https://shop.example/", API, ingress("site", "shop.local", "/", edited=20))
     assert (top.cause, str(top.object)) == (Cause.GATEWAY_MISROUTED, "Ingress/shop/site")
-    assert "site is for shop.local, since Helm changed it" in top.summary
-    assert "put host shop.example back" in top.facts["remedy"]
+    assert "site serves shop.local, since Helm changed it" in top.summary
+    assert "restore host shop.example" in top.facts["remedy"]
 
 
 @pytest.mark.parametrize(
