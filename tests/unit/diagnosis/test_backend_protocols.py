@@ -6,6 +6,8 @@ from typing import Any
 
 import pytest
 
+from incident_agents.diagnosis.engine import work_up
+from incident_agents.diagnosis.report.report import report_of
 from incident_commander.api.causes import Cause
 from tests.unit.diagnosis.builders import log, meta
 from tests.unit.diagnosis.shop import Shop, shop, tier
@@ -130,3 +132,9 @@ def test_a_route_that_speaks_another_protocol_than_its_backend_is_told_which(
 )
 def test_no_route_is_blamed_that_was_told_the_protocol_or_gets_requests_through(made: Shop) -> None:
     assert not any(" sends " in one.summary for one in made.diagnose().hypotheses)
+
+
+def test_the_policy_that_forces_tls_is_the_object_to_change() -> None:
+    evidence = routed(PLAIN_PROBE, policy=True).evidence()
+    root = report_of("shop", work_up(evidence, None, evidence.captured_at)).roots[0]
+    assert str(root.to_change) == "BackendTLSPolicy/shop/secure"

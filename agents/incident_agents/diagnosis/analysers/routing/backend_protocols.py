@@ -220,7 +220,9 @@ def _check_backend(
         facts={
             "route": fields.name(route),
             "backend": f"{fields.name(service)}:{service_port}",
-            "remedy": f"{upstream.changes[listener.protocol]}, or have {backend.short} serve {protocol}.",
+            "remedy": Remedy.of(upstream.changes[listener.protocol]).with_text(
+                f"{upstream.changes[listener.protocol]}, or have {backend.short} serve {protocol}."
+            ),
             "avoid": "restarting the backend: it is healthy",
         },
         about=[backend, reference(service)],
