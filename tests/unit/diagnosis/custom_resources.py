@@ -431,7 +431,7 @@ TROUBLES = [
         ],
         "CephCluster/shop/rook",
         "HEALTH_ERR",
-        "add disks",
+        "Add disks",
         {"alertname": "CephHealthError", "name": "rook"},
     ),
     Situation(
@@ -780,7 +780,7 @@ TROUBLES += [
         ],
         "HTTPProxy/shop/entrance",
         "multiple HTTPProxies",
-        "leave the name in one",
+        "Keep the FQDN in one",
         alert={"httpproxy": "entrance"},
     ),
     Situation(
@@ -898,7 +898,7 @@ TROUBLES += [
         ],
         "Application/shop/shop",
         "could not find cert-manager.io/Certificate",
-        "The definition of Certificate is to come before",
+        "The CRD for Certificate must be applied before",
         alert={"name": "shop"},
     ),
     Situation(

@@ -52,7 +52,7 @@ def test_what_a_program_that_is_well_goes_on_to_complain_of_is_told() -> None:
     refused = "WARN Rejected by Elasticsearch: this action would add [2] total shards, but this cluster currently has"
     told = first(*["INFO flushed", f"{refused} [1000]/[1000] maximum shards open"] * 4, ready=True)
     assert told.cause is Cause.APPLICATION_ERROR
-    assert "delete old indices" in told.facts["remedy"]
+    assert "Delete old indices" in told.facts["remedy"]
 
 
 def of_two_nodes(*lines: str, other: str) -> list[Hypothesis]:

@@ -55,7 +55,7 @@ def test_no_name_and_no_phrase_stands_twice_and_each_phrase_can_be_looked_for() 
         (
             "FailedMount",
             'MountVolume.SetUp failed for volume "a" : mount error(13): Permission denied',
-            "compare its key",
+            "Compare its key",
         ),
         (
             "FailedAttachVolume",
@@ -91,7 +91,7 @@ def test_a_container_that_is_not_made_for_want_of_a_profile_is_told_where_it_bel
     made.pods["orders"]["status"]["containerStatuses"] = [waiting("CreateContainerError", said)]
     top = made.diagnose().hypotheses[0]
     assert "cannot load seccomp profile" in top.summary
-    assert "put it below /var/lib/kubelet/seccomp" in top.facts["remedy"]
+    assert "Install it under /var/lib/kubelet/seccomp" in top.facts["remedy"]
 
 
 def test_why_a_machine_does_not_join_is_read_from_its_saved_journal() -> None:
@@ -99,7 +99,7 @@ def test_why_a_machine_does_not_join_is_read_from_its_saved_journal() -> None:
         'level=fatal msg="preparing server: token CA hash does not match the Cluster CA certificate hash: 1a2b != 3c4d"'
     )
     top = shop().diagnose(notes=[Note("journalctl-rke2-server", (said,))]).hypotheses[0]
-    assert "that of its first server" in top.facts["remedy"]
+    assert "/var/lib/rancher/rke2/server/node-token" in top.facts["remedy"]
 
 
 def test_what_a_resource_says_in_its_status_leads_to_the_remedy_and_to_another_attempt() -> None:

@@ -15,7 +15,7 @@ def test_the_verdict_says_what_the_last_words_of_a_program_mean() -> None:
     made = shop()
     made.restarts("orders", lastState=ended(2, "Error"))
     made.logs.append(log(made.pods["orders"], "fatal error: concurrent map writes", container="orders", previous=True))
-    assert "; meaning: the program changes a map from several goroutines" in made.diagnose().hypotheses[0].summary
+    assert "; meaning: the application modifies a map" in made.diagnose().hypotheses[0].summary
 
 
 @pytest.mark.parametrize(

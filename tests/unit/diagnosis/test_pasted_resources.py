@@ -267,4 +267,4 @@ def test_a_full_volume_of_an_operator_is_enlarged_in_its_resource() -> None:
 
 
 def test_a_rate_limit_does_not_suppose_that_an_earlier_certificate_exists() -> None:
-    assert "if one is left" in advice_about("urn:ietf:params:acme:error:rateLimited")["remedy"]
+    assert "if available" in advice_about("urn:ietf:params:acme:error:rateLimited")["remedy"]

@@ -240,7 +240,7 @@ csr-2x9kd   {age}   kubernetes.io/kubelet-serving   system:node:big-4   <none>  
 def test_what_kubectl_says_in_place_of_a_log_is_not_the_programs() -> None:
     top = first(NO_LOG)
     assert top.object is None
-    assert "approve its request" in top.facts["remedy"]
+    assert "kubectl certificate approve" in top.facts["remedy"]
 
 
 def test_a_script_may_log_what_the_api_server_refuses_it() -> None:

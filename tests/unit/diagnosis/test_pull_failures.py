@@ -72,7 +72,7 @@ def first(said: str, *args: str, **more: object) -> Hypothesis:
             'failed commit on ref "layer-sha256:aa": unexpected commit digest sha256:bb, expected sha256:aa',
             "ImageRegistryUnreachable",
             "ImageDamaged",
-            "clear its copy",
+            "Clear its cached copy",
         ),
         ("denied: Your authorization token has expired.", "ImagePullUnauthorized", "TokenExpired", "12 hours"),
         (

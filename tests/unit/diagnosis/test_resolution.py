@@ -84,7 +84,7 @@ def test_dns_that_runs_and_says_why_it_knows_no_services_is_the_cause() -> None:
     found = made.diagnose()
     top = found.hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.DNS_RESOLUTION_FAILURE, "Deployment/kube-system/coredns"), told(found)
-    assert "does not reach the API server" in top.facts["remedy"]
+    assert "cannot load Services from the API server" in top.facts["remedy"]
 
 
 def test_the_questions_of_others_that_the_clusters_dns_logs_are_not_its_own() -> None:

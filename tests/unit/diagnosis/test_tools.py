@@ -39,4 +39,4 @@ def test_who_is_refused_for_too_many_is_told_until_when_to_wait() -> None:
     said = "429: too many certificates (5) already issued, retry after 2026-12-04 21:37:31 UTC: see the docs"
     found = remedy(resource("cert-manager.io/v1", "Certificate", "web"), said, final=False)
     assert "2026-12-04 21:37:31 UTC" in found["remedy"]
-    assert "trying again" in found["avoid"]
+    assert "retrying" in found["avoid"]
