@@ -139,7 +139,7 @@ class Setup:
 def setup(cluster: Installed) -> Setup:
     """The hook as far as it has proven that it is held: what it may do is tried with the policy in force."""
     setup = Setup(cluster)
-    assert "no Secret can be made here but the agents' keys" in setup.run("guarded")
+    assert "can create only the agents' key Secrets" in setup.run("guarded")
     return setup
 
 
@@ -149,10 +149,10 @@ def agents(cluster: Installed) -> dict[str, Any]:
 
 class TestTheHook:
     def test_makes_six_keys_and_keeps_them(self, cluster: Installed, setup: Setup) -> None:
-        assert setup.run("keys").count("made its key") == 6
+        assert setup.run("keys").count("key created") == 6
         made = agents(cluster)
         assert sorted(made) == sorted(ROLES)
-        assert setup.run("keys").count("kept its key") == 6
+        assert setup.run("keys").count("key unchanged") == 6
         assert agents(cluster) == made
 
     def test_finds_the_crds_as_they_were_installed_up_to_date(self, setup: Setup) -> None:
@@ -179,7 +179,7 @@ class TestTheHook:
             other = [{**wanted[0], "additionalPrinterColumns": [column]}]
             cluster.plane.request("PATCH", path, {"spec": {"versions": other}}, MERGE_PATCH)
             said = setup.run("crds", 1)
-            assert f"runbooks.{GROUP} is of another version" in said
+            assert f"runbooks.{GROUP} is from another version" in said
             assert "kubectl apply --server-side" in said
             cluster.plane.request("PATCH", path, {"spec": {"versions": wanted}}, MERGE_PATCH)
         finally:
@@ -326,9 +326,9 @@ def test_where_the_policy_is_gone_the_hook_does_nothing(cluster: Installed) -> N
     try:
         said = ""
         deadline = time.monotonic() + 30  # the API server hears a little later that the binding is gone
-        while "could have been made" not in said and time.monotonic() < deadline:
+        while "can create a token Secret" not in said and time.monotonic() < deadline:
             said = setup.run("guarded", 0, 1, command=HASTY)
-        assert "could have been made" in said
+        assert "can create a token Secret" in said
         assert f"validatingadmissionpolicybindings {name}" in " ".join(said.split())
         assert cluster.kubectl("get", "secrets", "-n", OPERATOR_NAMESPACE, "-o", "name").stdout.count("proof") == 0
     finally:

@@ -1,1 +1,1 @@
-"""The command line: ``incident-commander`` and ``kubectl incident``. Nobody imports it."""
+"""The ``incident-commander`` and ``kubectl incident`` commands. No other layer imports this package."""

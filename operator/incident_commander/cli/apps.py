@@ -1,4 +1,4 @@
-"""The commands, put together: all of them, and those of the kubectl plugin."""
+"""Assemble the full CLI and the kubectl plugin from their commands."""
 
 from __future__ import annotations
 
@@ -24,17 +24,18 @@ from incident_commander.cli.options import command
 _EXIT_CODES = """
 \b
 Exit codes:
-  0  done, or the answer is yes
-  1  the answer is no: not verified, not in a state for that, not confirmed
-  2  the command line or the configuration is wrong
+  0  success
+  1  check failed, action not allowed in this state, or not confirmed
+  2  invalid arguments or configuration
   3  not found
-  4  forbidden
-  5  the API server is away or refused the object
-  6  verify: nothing was decided yet
+  4  permission denied
+  5  the API server is unavailable or rejected the object
+  6  verify: no decision to verify yet
+  7  notify --dry-run: a NotificationPolicy is invalid
 """
 
 
-_OF_PEOPLE = (doctor.app, diagnose.app, bundle.app, incidents.app, report.app, decisions.app)
+_USER_COMMANDS = (doctor.app, diagnose.app, bundle.app, incidents.app, report.app, decisions.app)
 _GROUPS = {
     "audit": audit.app,
     "breaker": decisions.breaker,
@@ -45,22 +46,27 @@ _GROUPS = {
 
 
 def plugin_app() -> typer.Typer:
-    """What people do with Incidents."""
-    return _with(_empty("See, decide and prove what Incident Commander does about incidents."), *_OF_PEOPLE)
+    """Build the kubectl plugin, which has the commands for working with Incidents."""
+    return _add_commands(
+        _create_app("Inspect Incidents, approve or undo fixes, and verify Incident Commander's decisions."),
+        *_USER_COMMANDS,
+    )
 
 
 def full_app() -> typer.Typer:
-    """The same, and the processes of the operator."""
+    """Build the full CLI: the plugin's commands, the demo, notify and the operator's processes."""
     from incident_commander.cli.commands import processes
 
-    app = _empty("From a Prometheus alert to a verified fix: the operator, and what people do with its Incidents.")
+    app = _create_app(
+        "From a Prometheus alert to a verified fix. Run the operator, diagnose failures and manage Incidents."
+    )
     command(app, "incident-commander demo --seed 7")(demo)
-    return _with(app, *_OF_PEOPLE, notify.app, processes.app)
+    return _add_commands(app, *_USER_COMMANDS, notify.app, processes.app)
 
 
-def _with(app: typer.Typer, *commands: typer.Typer) -> typer.Typer:
-    for some in commands:
-        app.add_typer(some)
+def _add_commands(app: typer.Typer, *commands: typer.Typer) -> typer.Typer:
+    for command_group in commands:
+        app.add_typer(command_group)
     for name, group in _GROUPS.items():
         app.add_typer(group, name=name)
     return app
@@ -69,29 +75,29 @@ def _with(app: typer.Typer, *commands: typer.Typer) -> typer.Typer:
 def demo(
     seed: Annotated[
         int | None,
-        typer.Option(help="The same seed shows the same, to the byte; default: a new one.", show_default=False),
+        typer.Option(help="Random seed, for reproducible output; default: random.", show_default=False),
     ] = None,
     report: Annotated[
         Path | None,
         typer.Option(
             metavar="FILE",
-            help="Write the report about the second one, too: as HTML, or by its name as .md or .pdf.",
+            help="Write a report on the second incident: HTML, unless FILE ends in .md or .pdf.",
             dir_okay=False,
             show_default=False,
         ),
     ] = None,
 ) -> None:
-    """Watch two incidents, without a cluster.
+    """Simulate two incidents, without a cluster.
 
-    From alert to the end, and to the message that who is on call gets: one is mended, the fix of the other does not
-    help and is undone.
+    Each runs from the alert to the on-call notification. The first is fixed. The fix for the second fails verification
+    and is undone.
     """
     from incident_commander.cli.commands.demo import demo as play
 
     raise typer.Exit(play(seed, report))
 
 
-def _empty(help_: str) -> typer.Typer:
+def _create_app(help_: str) -> typer.Typer:
     app = typer.Typer(
         help=help_,
         epilog=_EXIT_CODES,
@@ -101,21 +107,23 @@ def _empty(help_: str) -> typer.Typer:
         pretty_exceptions_enable=False,
         context_settings={"help_option_names": ["-h", "--help"]},
     )
-    app.callback()(_root)
+    app.callback()(_declare_global_options)
     return app
 
 
-def _root(
+def _declare_global_options(
     version: Annotated[
         bool,
-        typer.Option("--version", callback=lambda value: _version(value), is_eager=True, help="Print the version."),
+        typer.Option(
+            "--version", callback=lambda value: _print_version(value), is_eager=True, help="Print the version."
+        ),
     ] = False,
 ) -> None:
     pass
 
 
-def _version(wanted: bool) -> None:
-    if wanted:
+def _print_version(requested: bool) -> None:
+    if requested:
         from importlib.metadata import version
 
         typer.echo(version("incident-commander"))

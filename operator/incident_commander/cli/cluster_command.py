@@ -16,27 +16,31 @@ if TYPE_CHECKING:
     from incident_commander.cli.work.session import Desk
 
 Work = Callable[["Desk"], Awaitable["ExitCode | None"]]
-"""What a command does on a cluster."""
+"""The body of a command that runs against a cluster."""
 
 
 def on_cluster(command: Callable[..., Work], *, unless: str = "") -> Callable[..., None]:
-    """The command carried out on a cluster, which its last options name. Its own may name a namespace, or all.
+    """Add --kubeconfig and --context to a command, and run the work that it returns against the cluster.
 
-    ``unless``: an option that names another place, so that no API server is needed.
+    ``unless`` names an option that, when set, makes the API server connection unnecessary.
     """
 
-    def carried_out(
+    def run_command(
         ctx: typer.Context, kubeconfig: KubeconfigOption = None, context: ContextOption = None, **given: Any
     ) -> None:
         from incident_commander.cli.work.session import carry_out
 
-        named = given.get("namespace")
-        namespace = next(iter(named), None) if isinstance(named, list) else named
+        namespace_option = given.get("namespace")
+        namespace = next(iter(namespace_option), None) if isinstance(namespace_option, list) else namespace_option
         connected = given.get(unless) is None
         where = Where(kubeconfig, context, namespace, given.get("all_namespaces", False), connected)
-        carry_out(ctx, where, command(**given, **({"ctx": ctx} if "ctx" in own else {})))
+        carry_out(ctx, where, command(**given, **({"ctx": ctx} if "ctx" in command_parameters else {})))
 
-    shared, own = (dict(inspect.signature(one, eval_str=True).parameters) for one in (carried_out, command))
+    shared, command_parameters = (
+        dict(inspect.signature(function, eval_str=True).parameters) for function in (run_command, command)
+    )
     del shared["given"]
-    first = shared.pop("ctx")
-    return taking(functools.wraps(command)(carried_out), ({"ctx": first} | own | shared).values())
+    context_parameter = shared.pop("ctx")
+    return taking(
+        functools.wraps(command)(run_command), ({"ctx": context_parameter} | command_parameters | shared).values()
+    )

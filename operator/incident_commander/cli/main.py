@@ -1,6 +1,6 @@
-"""Entry points: ``incident-commander`` and the kubectl plugin ``kubectl incident``.
+"""Entry points of ``incident-commander`` and the kubectl plugin ``kubectl incident``.
 
-Nothing else is imported before they run, so that whoever changes their mind early is answered without a traceback.
+Imports are deferred so that Ctrl-C during startup exits without a traceback.
 """
 
 from __future__ import annotations
@@ -10,32 +10,32 @@ import io
 import os
 import sys
 
-_INTERRUPTED = 130
-"""As shells have it, and as a command answers that runs."""
+_SIGINT_EXIT_CODE = 130
+"""The conventional exit code for SIGINT."""
 
 
 def main() -> None:
-    """``incident-commander``."""
+    """Run ``incident-commander``."""
     _run("incident-commander", full=True)
 
 
 def plugin() -> None:
-    """``kubectl incident``: kubectl runs the program ``kubectl-incident`` that it finds in PATH."""
+    """Run ``kubectl incident``, which kubectl finds in PATH as ``kubectl-incident``."""
     _run("kubectl incident", full=False)
 
 
 def _run(name: str, *, full: bool) -> None:
     try:
-        _play(name, full)
+        _run_app(name, full)
     except KeyboardInterrupt:
-        sys.exit(_INTERRUPTED)
+        sys.exit(_SIGINT_EXIT_CODE)
 
 
-def _play(name: str, full: bool) -> None:
+def _run_app(name: str, full: bool) -> None:
     from incident_commander.cli import apps, plain
 
     for stream in (sys.stdout, sys.stderr):
-        # A terminal that cannot show a character gets one alike, or a question mark, instead of a traceback.
+        # Replace characters that the terminal cannot encode instead of raising.
         if isinstance(stream, io.TextIOWrapper):
             stream.reconfigure(errors=plain.NAME)
     try:
@@ -44,12 +44,12 @@ def _play(name: str, full: bool) -> None:
         finally:
             sys.stdout.flush()
     except OSError as error:
-        if error.errno not in _NOWHERE_TO_WRITE:
+        if error.errno not in _OUTPUT_ERRNOS:
             raise
-        # What could not be written must not be tried again at exit.
+        # Discard buffered output, so that the flush at exit does not fail again.
         os.dup2(os.open(os.devnull, os.O_WRONLY), sys.stdout.fileno())
-        sys.exit(f"error: cannot write the output\nfound: {error.strerror}\nnext:  free space, or write elsewhere")
+        sys.exit(f"error: cannot write the output\ncause: {error.strerror}\nnext:  free space, or write elsewhere")
 
 
-_NOWHERE_TO_WRITE = frozenset({errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO})
-"""Of a file or a device to which standard output leads."""
+_OUTPUT_ERRNOS = frozenset({errno.ENOSPC, errno.EDQUOT, errno.EFBIG, errno.EIO})
+"""Errors from the file or device behind standard output."""

@@ -28,7 +28,7 @@ from incident_commander.runtime.destinations import configured
 from incident_commander.runtime.senders import build_senders
 from incident_commander.settings import Settings
 
-_SHOWN_FOR = timedelta(days=1)
+_PREVIEW_PERIOD = timedelta(days=1)
 
 
 async def dry_run(
@@ -39,106 +39,114 @@ async def dry_run(
     operator_namespace: str,
     file: Path | None,
 ) -> ExitCode:
-    """Who would be told what, and when, of the latest that happened to the Incident, and whether policies are wrong.
+    """Print the notifications that the Incident's latest event would trigger, and any policy errors.
 
-    ``file``: policies that count as if they were applied.
+    The policies in ``file`` are treated as applied.
     """
-    given = _policies(file) if file is not None else []
+    file_policies = _read_policies(file) if file is not None else []
     if name is not None:
         _, incident = await desk.incident(name)
     else:
         incident = example(happens or NotificationEvent.ESCALATED, severity, desk.namespace, desk.now())
-    desk.trying("read who is told")
+    desk.trying("read the notification configuration")
     try:
         stored = await desk.cluster.list(kinds.NOTIFICATION_POLICY)
     except NotFound:
-        if not given:
+        if not file_policies:
             raise
-        (found, unread), names = understood([]), _destinations(given)
-        desk.out.print(styled(f"Nothing is installed there; taken as destinations: {', '.join(names)}", "yellow"))
+        (policies, invalid), names = understood([]), _assume_destinations(file_policies)
+        desk.out.print(styled(f"The operator is not installed; assuming destinations: {', '.join(names)}", "yellow"))
     else:
-        found, unread = understood(stored)
+        policies, invalid = understood(stored)
         names = await names_of(desk.cluster, operator_namespace)
-    replaced = {policy.metadata.name for policy in given}
-    found = [*(policy for policy in found if policy.metadata.name not in replaced), *given]
+    replaced = {policy.metadata.name for policy in file_policies}
+    policies = [*(policy for policy in policies if policy.metadata.name not in replaced), *file_policies]
     links = await links_in(desk.cluster, operator_namespace)
     now = desk.now()
-    wrong = [f"{policy.metadata.name}: {one}" for policy in found for one in mistakes(policy, names, now)]
-    wrong += [f"{name_} cannot be understood, and does not count" for name_ in unread if name_ not in replaced]
-    for one in wrong:
-        desk.out.print(styled(f"NotificationPolicy {one}", "yellow"))
-    code = ExitCode.WRONG_POLICY if wrong else ExitCode.DONE
-    missing = list(dict.fromkeys(name for policy in found for name in unknown_in(policy, names)))
+    problems = [f"{policy.metadata.name}: {problem}" for policy in policies for problem in mistakes(policy, names, now)]
+    problems += [f"{name_} is invalid and is ignored" for name_ in invalid if name_ not in replaced]
+    for problem in problems:
+        desk.out.print(styled(f"NotificationPolicy {problem}", "yellow"))
+    code = ExitCode.WRONG_POLICY if problems else ExitCode.DONE
+    missing = list(dict.fromkeys(name for policy in policies for name in unknown_in(policy, names)))
     fresh = just_now(incident, [*names, *missing], now)
     if fresh is None:
-        desk.out.print("Nothing has happened yet of which people can be told.")
+        desk.out.print("The Incident has no event to notify about yet.")
         return code
-    rules = Rules(tuple(found), otherwise(names))
-    everybody = [*names, *missing]
-    heard = [(at, to, call) for to in everybody for at, call in preview(rules, fresh, to, now, now + _SHOWN_FOR)]
-    heard.sort(key=lambda one: one[0])
-    if not any(to in names for _, to, _ in heard):
-        desk.out.print(styled("Nobody is told." if names else "Nobody is told: there is no destination.", "bold"))
-    if not heard:
+    rules = Rules(tuple(policies), otherwise(names))
+    destinations = [*names, *missing]
+    deliveries = [
+        (at, destination, call)
+        for destination in destinations
+        for at, call in preview(rules, fresh, destination, now, now + _PREVIEW_PERIOD)
+    ]
+    deliveries.sort(key=lambda delivery: delivery[0])
+    if not any(destination in names for _, destination, _ in deliveries):
+        desk.out.print(styled("No notifications would be sent." if names else "No destination is configured.", "bold"))
+    if not deliveries:
         return code
-    width = max(len(to) for _, to, _ in heard)
-    reminders = Counter((to, call.policy) for _, to, call in heard if call.event == REMINDER)
-    for at, to, call in heard:
-        again = reminders.pop((to, call.policy), 0) if call.event == REMINDER else 1
-        if not again:
-            continue  # counted with the first one
-        when = f"after {duration(at - now)}" if at > now else "at once"
-        by = f"NotificationPolicy {call.policy}" if call.policy else "no policy matches"
-        more = f", {again - 1} more within a day" if again > 1 else ""
-        nowhere = ", but there is no such destination" if to in missing else ""
-        line = f"{when:13} {to:{width}}  {call.event:16}  {by}{nowhere or more}"
-        desk.out.print(styled(line, "yellow" if nowhere else ""))
-    first = heard[0][2]
+    width = max(len(destination) for _, destination, _ in deliveries)
+    reminders = Counter((destination, call.policy) for _, destination, call in deliveries if call.event == REMINDER)
+    for at, destination, call in deliveries:
+        count = reminders.pop((destination, call.policy), 0) if call.event == REMINDER else 1
+        if not count:
+            continue  # Included in the first reminder's count.
+        when = f"after {duration(at - now)}" if at > now else "immediately"
+        source = f"NotificationPolicy {call.policy}" if call.policy else "no policy matches"
+        more = f", {count - 1} more within a day" if count > 1 else ""
+        warning = ", but there is no such destination" if destination in missing else ""
+        line = f"{when:13} {destination:{width}}  {call.event:16}  {source}{warning or more}"
+        desk.out.print(styled(line, "yellow" if warning else ""))
+    first = deliveries[0][2]
     desk.out.print()
     for line in content(notice_of(fresh, first.serial, first.event, now, links)).text().splitlines():
         desk.out.print(styled(f"  {line}"), soft_wrap=True)
     return code
 
 
-def _policies(file: Path) -> list[NotificationPolicy]:
-    """Those in a file. Raises ``CommandError``."""
+def _read_policies(file: Path) -> list[NotificationPolicy]:
+    """Read the NotificationPolicies in a file. Raises ``CommandError``."""
     tried = f"read {file}"
-    found = [item for item in read_objects(file) if item.get("kind") == "NotificationPolicy"]
-    if not found:
-        raise CommandError(tried, "there is no NotificationPolicy in it", "see docs/notifications.md", ExitCode.USAGE)
+    items = [item for item in read_objects(file) if item.get("kind") == "NotificationPolicy"]
+    if not items:
+        raise CommandError(
+            tried, "the file contains no NotificationPolicy", "see docs/notifications.md", ExitCode.USAGE
+        )
     try:
-        return [read_as(NotificationPolicy, item, tried) for item in found]
+        return [read_as(NotificationPolicy, item, tried) for item in items]
     except CommandError as error:
         raise CommandError(tried, error.found, "correct the field", ExitCode.WRONG_POLICY) from error
 
 
-def _destinations(policies: Sequence[NotificationPolicy]) -> list[str]:
-    """Without an installation: those that are set here, or else all that the policies name."""
-    here = configured(Settings.from_environment(os.environ))
-    return list(here or dict.fromkeys(name for policy in policies for name in named(policy)))
+def _assume_destinations(policies: Sequence[NotificationPolicy]) -> list[str]:
+    """Return the locally configured destinations, or else all that the policies reference."""
+    local = configured(Settings.from_environment(os.environ))
+    return list(local or dict.fromkeys(name for policy in policies for name in named(policy)))
 
 
 async def test(desk: Desk, destination: str, event: NotificationEvent | None, severity: Severity) -> None:
-    """Send one message that says what it is; with an event, one that looks as it would in earnest."""
+    """Send a test message. With ``event``, send a realistic sample notification."""
     desk.trying(f"send a test message to {destination}")
-    found, problems = build_senders(Settings.from_environment(os.environ))
-    if problem := problems.get(destination) or (destination not in found and problems.get("")):
+    senders, problems = build_senders(Settings.from_environment(os.environ))
+    if problem := problems.get(destination) or (destination not in senders and problems.get("")):
         raise ConfigurationError(problem)
-    if destination not in found:
-        there = f"here are {', '.join(found)}" if found else "no destination is set here"
-        advice = "run it where the addresses are: kubectl exec -n incident-commander deploy/coordinator -- " + (
+    if destination not in senders:
+        message = (
+            f"unknown destination; available: {', '.join(senders)}" if senders else "no destination is configured here"
+        )
+        advice = "run it in the coordinator's pod: kubectl exec -n incident-commander deploy/coordinator -- " + (
             f"incident-commander notify --test {destination}"
         )
-        raise CommandError(desk.tried, there, advice, ExitCode.NOT_FOUND)
-    notice = sample(event, severity, desk.now()) if event is not None else _plain(destination, desk.now())
+        raise CommandError(desk.tried, message, advice, ExitCode.NOT_FOUND)
+    notice = sample(event, severity, desk.now()) if event is not None else _build_test_notice(destination, desk.now())
     try:
-        await found[destination].send(notice, notice.uid)
+        await senders[destination].send(notice, notice.uid)
     except NotDelivered as error:
-        raise CommandError(desk.tried, str(error), "mend what is named, then repeat", ExitCode.NO) from error
-    desk.out.print(styled(f"{destination} took the message."))
+        raise CommandError(desk.tried, str(error), "fix the delivery error and retry", ExitCode.NO) from error
+    desk.out.print(styled(f"{destination} accepted the message."))
 
 
-def _plain(destination: str, now: datetime) -> Notice:
+def _build_test_notice(destination: str, now: datetime) -> Notice:
     return Notice(
         event="Test",
         namespace="",
@@ -150,10 +158,10 @@ def _plain(destination: str, now: datetime) -> Notice:
         target=f"destination {destination}",
         alert="",
         cause="",
-        message="This is a test of Incident Commander's messages. Nothing is wrong.",
+        message="This is a test notification from Incident Commander.",
         plan="",
         plan_digest="",
         policy="",
         at=now,
-        wanted="Nothing is wanted of you.",
+        wanted="No action is required.",
     )

@@ -1,4 +1,4 @@
-"""Options that commands share, named as kubectl names them."""
+"""Shared command options, following kubectl's names."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ import typer
 
 
 class Output(enum.StrEnum):
-    """``-o``."""
+    """The ``-o`` formats of most commands."""
 
     TABLE = "table"
     JSON = "json"
@@ -21,7 +21,7 @@ class Output(enum.StrEnum):
 
 
 class PageOutput(enum.StrEnum):
-    """``-o`` of a command that has more to show than one screen holds."""
+    """The ``-o`` formats of commands that have a detail view."""
 
     TABLE = "table"
     WIDE = "wide"
@@ -30,7 +30,7 @@ class PageOutput(enum.StrEnum):
 
 
 class Format(enum.StrEnum):
-    """``-o``."""
+    """The ``-o`` formats of ``report``."""
 
     MARKDOWN = "markdown"
     HTML = "html"
@@ -38,14 +38,14 @@ class Format(enum.StrEnum):
 
 
 class Drawing(enum.StrEnum):
-    """``--graph``."""
+    """The formats of ``diagnose --graph``."""
 
     MERMAID = "mermaid"
     DOT = "dot"
 
 
 class Form(enum.StrEnum):
-    """``-o``."""
+    """The ``-o`` formats of ``diagnose``."""
 
     TEXT = "text"
     WIDE = "wide"
@@ -58,7 +58,7 @@ _Command = TypeVar("_Command", bound=Callable[..., Any])
 
 @dataclass(frozen=True, slots=True)
 class Where:
-    """Which API server, if any, and where on it. ``namespace`` None is the kubeconfig context's."""
+    """The cluster and namespace of a command. ``namespace`` defaults to that of the kubeconfig context."""
 
     kubeconfig: str | None = None
     context: str | None = None
@@ -68,34 +68,34 @@ class Where:
 
 
 def taking(command: Callable[..., None], parameters: Iterable[inspect.Parameter]) -> Callable[..., None]:
-    """The command with these options: Typer reads them off a function's signature."""
+    """Replace a command's signature, from which Typer derives its options."""
     command.__signature__ = inspect.Signature([*parameters])  # type: ignore[attr-defined]
     command.__annotations__ = {}
     return command
 
 
 def group(help_: str | None = None) -> typer.Typer:
-    """Commands that are told together."""
+    """Create a command group."""
     return typer.Typer(help=help_, no_args_is_help=True, rich_markup_mode=None)
 
 
 def command(app: typer.Typer, *examples: str, name: str | None = None) -> Callable[[_Command], _Command]:
-    """Add a command, whose help ends with the examples. The first character keeps click from joining the lines."""
+    """Register a command whose help ends with examples. The backspace marker stops Click from rewrapping them."""
     title = "Example:" if len(examples) == 1 else "Examples:"
     return app.command(name, epilog="\n".join(("\b", title, *(f"  {line}" for line in examples))))
 
 
 NamespaceOption = Annotated[
     str | None,
-    typer.Option("--namespace", "-n", help="Namespace; default: the context's."),
+    typer.Option("--namespace", "-n", help="Namespace; default: from the kubeconfig context."),
 ]
 NamespacesOption = Annotated[
     list[str] | None,
     typer.Option(
         "--namespace",
         "-n",
-        help="Namespace; default: the context's. Several: -n shop -n db, or -n shop,db.",
-        callback=lambda given: [name for one in given or [] for name in one.split(",") if name] or None,
+        help="Namespace; default: from the kubeconfig context. Several: -n shop -n db, or -n shop,db.",
+        callback=lambda values: [name for value in values or [] for name in value.split(",") if name] or None,
     ),
 ]
 AllNamespacesOption = Annotated[bool, typer.Option("--all-namespaces", "-A", help="All namespaces.")]
@@ -109,7 +109,7 @@ PrometheusOption = Annotated[
     typer.Option(
         "--prometheus-url",
         envvar="INCIDENT_COMMANDER_PROMETHEUS_URL",
-        help="Else metrics are not seen.",
+        help="Prometheus URL. Without it, metrics are not collected.",
         show_default=False,
     ),
 ]
@@ -118,27 +118,27 @@ AlertmanagerOption = Annotated[
     typer.Option(
         "--alertmanager-url",
         envvar="INCIDENT_COMMANDER_ALERTMANAGER_URL",
-        help="Else alerts are not seen.",
+        help="Alertmanager URL. Without it, alerts are not collected.",
         show_default=False,
     ),
 ]
 OperatorNamespaceOption = Annotated[str, typer.Option(help="Namespace of the operator.")]
-OutputOption = Annotated[Output, typer.Option("--output", "-o", help="How to print.")]
-PageOutputOption = Annotated[PageOutput, typer.Option("--output", "-o", help="How to print; wide: with all details.")]
+OutputOption = Annotated[Output, typer.Option("--output", "-o", help="Output format.")]
+PageOutputOption = Annotated[PageOutput, typer.Option("--output", "-o", help="Output format; wide shows all details.")]
 StoreOption = Annotated[
     Path | None,
     typer.Option(
         "--store",
         envvar="INCIDENT_COMMANDER_MEMORY_STORE",
-        help="A file with more than the cluster keeps; made if it is not there.",
+        help="External incident history file, created by `memory import`.",
         dir_okay=False,
         show_default=False,
     ),
 ]
-YesOption = Annotated[bool, typer.Option("--yes", "-y", help="Do not ask.")]
+YesOption = Annotated[bool, typer.Option("--yes", "-y", help="Skip the confirmation prompt.")]
 DigestOption = Annotated[
     str | None,
-    typer.Option(help="Act only when the plan has this digest: pins what you have read.", metavar="SHA256"),
+    typer.Option(help="Proceed only if the plan has this digest.", metavar="SHA256"),
 ]
-ReasonOption = Annotated[str, typer.Option(help="Why; recorded in the Incident.")]
+ReasonOption = Annotated[str, typer.Option(help="Reason to record with this action.")]
 NameArgument = Annotated[str, typer.Argument(help="Name of the Incident.", show_default=False)]

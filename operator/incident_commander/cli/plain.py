@@ -1,21 +1,21 @@
-"""For terminals and files without Unicode: what the program draws has a likeness in ASCII."""
+"""An encoding error handler that substitutes ASCII on terminals without Unicode."""
 
 from __future__ import annotations
 
 import codecs
 
 NAME = "plain"
-"""Of the error handler, for a stream's ``errors``."""
+"""The handler's name, for a stream's ``errors`` argument."""
 
 
-def _replaced(error: UnicodeError) -> tuple[str, int]:
+def _substitute_ascii(error: UnicodeError) -> tuple[str, int]:
     if not isinstance(error, UnicodeEncodeError):
         raise error
     from incident_commander.evidence.series.plotting import BLOCKS, PLAIN
     from incident_commander.history.words.text import ALIKE
 
-    alike = {**ALIKE, **dict(zip(BLOCKS, PLAIN, strict=True))}
-    return "".join(alike.get(char, "?") for char in error.object[error.start : error.end]), error.end
+    substitutes = {**ALIKE, **dict(zip(BLOCKS, PLAIN, strict=True))}
+    return "".join(substitutes.get(char, "?") for char in error.object[error.start : error.end]), error.end
 
 
-codecs.register_error(NAME, _replaced)
+codecs.register_error(NAME, _substitute_ascii)

@@ -22,7 +22,7 @@ from incident_commander.evidence import fields, pods
 from incident_commander.evidence.evidence import Evidence, Log
 from incident_commander.ports import Object
 
-_MAX_LINES, _INTERRUPTED = 40, 78
+_MAX_LINES, _INTERRUPTED_CONFIDENCE = 40, 78
 _SHUTDOWN = re.compile(r"SIGTERM|signal 15|shutting down|terminated", re.IGNORECASE)
 _PROGRESS = re.compile(r"\b(?P<done>\d{1,9}) ?(?:/|of) ?(?P<all>\d{1,9})\b|(?<![\d.])(?P<percent>\d{1,2}) ?%")
 
@@ -50,13 +50,15 @@ class Row:
 
 def free(node: Object, here: Sequence[Object], resource: str) -> Decimal | None:
     """Return the node's allocatable amount of a resource minus the requests of the pods in ``here``."""
-    room = fields.mapping(node, "status", "allocatable") or fields.mapping(node, "status", "capacity")
-    if not room:
+    allocatable = fields.mapping(node, "status", "allocatable") or fields.mapping(node, "status", "capacity")
+    if not allocatable:
         return None
     if resource == "pods":
-        held = fields.quantity(room, "pods")
-        return held - len(here) if held is not None else None
-    return (fields.quantity(room, resource) or Decimal(0)) - sum((requested(p, resource) for p in here), Decimal(0))
+        max_pods = fields.quantity(allocatable, "pods")
+        return max_pods - len(here) if max_pods is not None else None
+    return (fields.quantity(allocatable, resource) or Decimal(0)) - sum(
+        (requested(p, resource) for p in here), Decimal(0)
+    )
 
 
 def of_ref(case: Case, ref: str) -> Workload | None:
@@ -75,9 +77,15 @@ def interrupted(case: Case, failing: Failing) -> int:
     logs = [log for log in case.logs(failing.pod, failing.container.name) if log.previous or _shows_shutdown(log)]
     if not logs or listened(case, failing.pod, failing.container.name):
         return 0
-    found = [m for line in logs[-1].lines[-_MAX_LINES:] for m in _PROGRESS.finditer(line[:500])]
-    shares = [int(m["done"]) / int(m["all"]) if m["all"] else int(m["percent"]) / 100 for m in found if m["all"] != "0"]
-    return _INTERRUPTED if len(shares) > 1 and shares == sorted(shares) and shares[0] < shares[-1] < 1 else 0
+    matches = [m for line in logs[-1].lines[-_MAX_LINES:] for m in _PROGRESS.finditer(line[:500])]
+    progress = [
+        int(m["done"]) / int(m["all"]) if m["all"] else int(m["percent"]) / 100 for m in matches if m["all"] != "0"
+    ]
+    return (
+        _INTERRUPTED_CONFIDENCE
+        if len(progress) > 1 and progress == sorted(progress) and progress[0] < progress[-1] < 1
+        else 0
+    )
 
 
 def alive(workload: Workload) -> bool:

@@ -15,7 +15,7 @@ from incident_commander.evidence.logs.summary import LogSummary, Template
 
 RARE_RECORDS = 200
 RARE_SHARE = 0.001
-_NUMBERED = (
+_NUMERIC_LEVELS = (
     (60, Level.FATAL),
     (50, Level.ERROR),
     (40, Level.WARN),
@@ -56,7 +56,9 @@ class Words:
     def match(self, line: str) -> re.Match[str] | None:
         """Return the first match, ignoring text that the line only quotes."""
         line = line[:SEARCHED]
-        if not self._pattern.found(line) or ((own := own_words(line)) is not line and not self._pattern.found(own)):
+        if not self._pattern.found(line) or (
+            (unquoted := own_words(line)) is not line and not self._pattern.found(unquoted)
+        ):
             return None
         return self._pattern.search(line)
 
@@ -100,15 +102,15 @@ class Unread:
 
     def words(self) -> tuple[str, ...]:
         """Describe the result."""
-        said = (
+        messages = (
             (self.skipped_bytes, f"{self.skipped_bytes:,} bytes were not read"),
-            (self.stopped, "reading stopped at the limit; the log goes on"),
+            (self.stopped, "reading stopped at the limit; the log is longer"),
             (self.cut_lines, f"{self.cut_lines:,} lines were too long and were cut ({self.cut_bytes:,} bytes)"),
             (self.binary_lines, f"{self.binary_lines:,} lines are binary and were not interpreted"),
-            (self.untemplated, f"{self.untemplated:,} records have yet other shapes and were only counted"),
-            (self.uncounted_failures, f"{self.uncounted_failures:,} failures of yet other dependencies were left out"),
+            (self.untemplated, f"{self.untemplated:,} records exceeded the template limit and were only counted"),
+            (self.uncounted_failures, f"{self.uncounted_failures:,} failures of further dependencies were omitted"),
         )
-        return tuple(words for amount, words in said if amount)
+        return tuple(words for amount, words in messages if amount)
 
 
 def rare_of(summary: LogSummary) -> tuple[Template, ...]:
@@ -116,13 +118,13 @@ def rare_of(summary: LogSummary) -> tuple[Template, ...]:
     records = sum(template.count for template in summary.templates)
     if records < RARE_RECORDS:
         return ()
-    most = max(1, int(records * RARE_SHARE))
-    return tuple(t for t in summary.templates if t.count <= most and t.level >= Level.WARN)
+    max_count = max(1, int(records * RARE_SHARE))
+    return tuple(t for t in summary.templates if t.count <= max_count and t.level >= Level.WARN)
 
 
 def of_number(number: float) -> Level:
     """Convert a numeric pino or Bunyan log level."""
-    return next((level for least, level in _NUMBERED if number >= least), Level.UNKNOWN)
+    return next((level for threshold, level in _NUMERIC_LEVELS if number >= threshold), Level.UNKNOWN)
 
 
 def missing_in(templates: Sequence[Template], other: Sequence[Template]) -> tuple[Template, ...]:

@@ -21,13 +21,13 @@ class _Payload(BaseModel):
 _Labels = Annotated[dict[str, str], Field(default_factory=dict)]
 
 
-def _described(value: object) -> str:
+def _describe_type(value: object) -> str:
     return "null" if value is None else type(value).__name__
 
 
-def _moment(value: object) -> datetime:
+def _parse_timestamp(value: object) -> datetime:
     if not isinstance(value, str):
-        raise ValueError(f"a time is a string in RFC 3339, this is {_described(value)}")
+        raise ValueError(f"expected an RFC 3339 timestamp, got {_describe_type(value)}")
     try:
         moment = datetime.fromisoformat(value)
     except ValueError:
@@ -41,10 +41,10 @@ def _moment(value: object) -> datetime:
     return moment.replace(microsecond=moment.microsecond // 1000 * 1000)
 
 
-_Moment = Annotated[datetime, BeforeValidator(_moment)]
+_Timestamp = Annotated[datetime, BeforeValidator(_parse_timestamp)]
 
 
-def _start(moment: datetime) -> datetime:
+def _validate_start(moment: datetime) -> datetime:
     if moment.year < _UNSET_BEFORE:
         raise ValueError(f"{moment.isoformat()} is before {_UNSET_BEFORE}: was it never set?")
     return moment
@@ -56,16 +56,16 @@ class WebhookAlert(_Payload):
     status: AlertStatus
     labels: _Labels
     annotations: _Labels
-    starts_at: Annotated[_Moment, AfterValidator(_start), Field(alias="startsAt")]
-    ends_at: Annotated[_Moment | None, Field(alias="endsAt")] = None
+    starts_at: Annotated[_Timestamp, AfterValidator(_validate_start), Field(alias="startsAt")]
+    ends_at: Annotated[_Timestamp | None, Field(alias="endsAt")] = None
     generator_url: Annotated[str | None, Field(alias="generatorURL")] = None
     fingerprint: str | None = None
 
 
-def _version(version: str) -> str:
+def _validate_version(version: str) -> str:
     if version not in _VERSIONS:
         raise ValueError(
-            f"{version[:64]!r} is not known here: this is Alertmanager's webhook, version '4' (or Grafana's, '1')"
+            f"{version[:64]!r} is not a supported webhook version; use '4' (Alertmanager) or '1' (Grafana)"
         )
     return version
 
@@ -73,7 +73,7 @@ def _version(version: str) -> str:
 class Webhook(_Payload):
     """A webhook payload."""
 
-    version: Annotated[str, AfterValidator(_version)] = "4"
+    version: Annotated[str, AfterValidator(_validate_version)] = "4"
     group_key: Annotated[str, Field(alias="groupKey", max_length=_GROUP_KEY_LIMIT)] = ""
     group_labels: Annotated[dict[str, str] | None, Field(alias="groupLabels")] = None
     truncated: Annotated[int | None, Field(alias="truncatedAlerts", ge=0, le=1_000_000, strict=True)] = None

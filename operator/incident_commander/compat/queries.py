@@ -7,7 +7,7 @@ from incident_commander.evidence.queries import equals, matches, pod_pattern
 from incident_commander.ports import Query
 
 
-def _of_pods(
+def _build_pod_query(
     name: str, template: str, target: TargetRef, container: str | None, unit: str, window_seconds: int | None = None
 ) -> Query:
     params = {"namespace": target.namespace or "", "kind": target.kind, "name": target.name}
@@ -28,7 +28,7 @@ def _of_pods(
 
 def memory_limit(target: TargetRef, container: str | None = None) -> Query:
     """Query the containers' memory limits."""
-    return _of_pods(
+    return _build_pod_query(
         "container_memory_limit",
         'kube_pod_container_resource_limits{%s,resource="memory"}',
         target,
@@ -39,12 +39,12 @@ def memory_limit(target: TargetRef, container: str | None = None) -> Query:
 
 def cpu_limit(target: TargetRef, container: str | None = None) -> Query:
     """Query the containers' CPU limits."""
-    return _of_pods(
+    return _build_pod_query(
         "container_cpu_limit", 'kube_pod_container_resource_limits{%s,resource="cpu"}', target, container, "cores"
     )
 
 
-def _of_workload(name: str, metric: str, target: TargetRef) -> Query:
+def _build_workload_query(name: str, metric: str, target: TargetRef) -> Query:
     label = target.kind.lower()
     selector = f"{equals('namespace', target.namespace or '')},{equals(label, target.name)}"
     params = {"namespace": target.namespace or "", "kind": target.kind, "name": target.name}
@@ -54,7 +54,7 @@ def _of_workload(name: str, metric: str, target: TargetRef) -> Query:
 def replicas_desired(target: TargetRef) -> Query:
     """Query a workload's desired replicas."""
     metric = {"StatefulSet": "kube_statefulset_replicas"}.get(target.kind, "kube_deployment_spec_replicas")
-    return _of_workload("workload_replicas_desired", metric, target)
+    return _build_workload_query("workload_replicas_desired", metric, target)
 
 
 def replicas_available(target: TargetRef) -> Query:
@@ -62,10 +62,10 @@ def replicas_available(target: TargetRef) -> Query:
     metric = {"StatefulSet": "kube_statefulset_status_replicas_available"}.get(
         target.kind, "kube_deployment_status_replicas_available"
     )
-    return _of_workload("workload_replicas_available", metric, target)
+    return _build_workload_query("workload_replicas_available", metric, target)
 
 
-def _of_hpa(name: str, metric: str, namespace: str, hpa: str) -> Query:
+def _build_hpa_query(name: str, metric: str, namespace: str, hpa: str) -> Query:
     selector = f"{equals('namespace', namespace)},{equals('horizontalpodautoscaler', hpa)}"
     params = {"namespace": namespace, "horizontalpodautoscaler": hpa}
     return Query(name, f"{metric}{{{selector}}}", params, "replicas")
@@ -73,20 +73,24 @@ def _of_hpa(name: str, metric: str, namespace: str, hpa: str) -> Query:
 
 def hpa_current_replicas(namespace: str, name: str) -> Query:
     """Query an HPA's current replicas."""
-    return _of_hpa("hpa_current_replicas", "kube_horizontalpodautoscaler_status_current_replicas", namespace, name)
+    return _build_hpa_query(
+        "hpa_current_replicas", "kube_horizontalpodautoscaler_status_current_replicas", namespace, name
+    )
 
 
 def hpa_desired_replicas(namespace: str, name: str) -> Query:
     """Query an HPA's desired replicas."""
-    return _of_hpa("hpa_desired_replicas", "kube_horizontalpodautoscaler_status_desired_replicas", namespace, name)
+    return _build_hpa_query(
+        "hpa_desired_replicas", "kube_horizontalpodautoscaler_status_desired_replicas", namespace, name
+    )
 
 
 def hpa_max_replicas(namespace: str, name: str) -> Query:
     """Query an HPA's maximum replicas."""
-    return _of_hpa("hpa_max_replicas", "kube_horizontalpodautoscaler_spec_max_replicas", namespace, name)
+    return _build_hpa_query("hpa_max_replicas", "kube_horizontalpodautoscaler_spec_max_replicas", namespace, name)
 
 
-def _of_claim(name: str, template: str, namespace: str, claim: str | None, unit: str) -> Query:
+def _build_pvc_query(name: str, template: str, namespace: str, claim: str | None, unit: str) -> Query:
     selector, params = equals("namespace", namespace), {"namespace": namespace}
     if claim is not None:
         selector += f",{equals('persistentvolumeclaim', claim)}"
@@ -96,7 +100,7 @@ def _of_claim(name: str, template: str, namespace: str, claim: str | None, unit:
 
 def volume_used_ratio(namespace: str, claim: str | None = None) -> Query:
     """Query the used fraction of persistent volumes."""
-    return _of_claim(
+    return _build_pvc_query(
         "volume_used_ratio",
         "kubelet_volume_stats_used_bytes{%s} / kubelet_volume_stats_capacity_bytes{%s}",
         namespace,

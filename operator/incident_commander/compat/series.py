@@ -11,11 +11,11 @@ from incident_commander.evidence.series.samples import SIGMA, Points, Window, no
 
 FULL = 0.9
 _MIN_POINTS = 3
-_LASTING = 0.6
+_MIN_SATURATED_FRACTION = 0.6
 MIN_SIBLINGS = 3
-_FAR = 6.0
-_FAR_OF_FEW = 10.0
-_FEW = 5
+_MIN_DEVIATION = 6.0
+_MIN_SMALL_GROUP_DEVIATION = 10.0
+_MIN_LARGE_GROUP_SIZE = 5
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,16 +41,16 @@ def saturated(usage: Points, limit: float, window: Window | None = None, *, full
         times, values = times[inside], values[inside]
     if len(values) < _MIN_POINTS or not np.isfinite(limit) or limit <= 0:
         return None
-    shares = values / limit
-    above = shares >= full
-    if not bool(np.median(shares[-_MIN_POINTS:]) >= full) or float(np.mean(above)) < _LASTING:
+    ratios = values / limit
+    above = ratios >= full
+    if not bool(np.median(ratios[-_MIN_POINTS:]) >= full) or float(np.mean(above)) < _MIN_SATURATED_FRACTION:
         return None
     below = np.flatnonzero(~above)
     run = above.copy()
     run[[i for i in below if 0 < i < len(above) - 1 and above[i - 1] and above[i + 1]]] = True
     ended = np.flatnonzero(~run[: len(run) - 1])
     since = float(times[int(ended[-1]) + 1]) if len(ended) else float(times[0])
-    return Saturation(float(np.median(shares[above])), float(np.max(shares)), float(np.mean(above)), since, limit)
+    return Saturation(float(np.median(ratios[above])), float(np.max(ratios)), float(np.mean(above)), since, limit)
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,8 +76,8 @@ def outliers(siblings: Mapping[str, Points], window: Window | None = None) -> tu
             within.append(noise(values - levels[name]))
     if len(levels) < MIN_SIBLINGS:
         return ()
-    far = _FAR if len(levels) >= _FEW else _FAR_OF_FEW
-    found = []
+    threshold = _MIN_DEVIATION if len(levels) >= _MIN_LARGE_GROUP_SIZE else _MIN_SMALL_GROUP_DEVIATION
+    deviating = []
     for name, value in levels.items():
         others = np.array([level for other, level in levels.items() if other != name])
         usual = float(np.median(others))
@@ -85,8 +85,8 @@ def outliers(siblings: Mapping[str, Points], window: Window | None = None) -> tu
         if scale == 0.0:
             scale = float(np.max(np.abs(others - usual))) or 1e-3 * abs(usual)
         distance = abs(value - usual) / scale if scale > 0 else (np.inf if value != usual else 0.0)
-        if distance >= far:
-            found.append(Outlier(name, value, usual, float(distance)))
-    if 2 * len(found) >= len(levels):
+        if distance >= threshold:
+            deviating.append(Outlier(name, value, usual, float(distance)))
+    if 2 * len(deviating) >= len(levels):
         return ()
-    return tuple(sorted(found, key=lambda one: (-one.noises, one.name)))
+    return tuple(sorted(deviating, key=lambda outlier: (-outlier.noises, outlier.name)))

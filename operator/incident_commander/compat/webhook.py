@@ -33,20 +33,20 @@ class Format(enum.StrEnum):
     SLACK = "Slack"
 
 
-def _address(text: str) -> URL:
+def _parse_url(text: str) -> URL:
     try:
-        found = URL(text.strip())
+        url = URL(text.strip())
     except ValueError:
-        found = URL()
-    if found.scheme not in ("http", "https") or not found.host:
+        url = URL()
+    if url.scheme not in ("http", "https") or not url.host:
         raise ConfigurationError(
             "the webhook's address (INCIDENT_COMMANDER_NOTIFY_URL or INCIDENT_COMMANDER_NOTIFY_URL_FILE) is not an"
             " http or https URL"
         )
-    return found
+    return url
 
 
-def _named(notice: Notice) -> dict[str, str]:
+def _log_fields(notice: Notice) -> dict[str, str]:
     return {"incident": f"{notice.namespace}/{notice.name}", "notice": notice.event}
 
 
@@ -72,7 +72,7 @@ class WebhookNotifier:
     def check(self) -> None:
         """Raise ``ConfigurationError`` if the URL is unusable."""
         try:
-            _address(self._url())
+            _parse_url(self._url())
         except (OSError, ValueError) as error:
             raise ConfigurationError(f"INCIDENT_COMMANDER_NOTIFY_URL_FILE cannot be read: {error}") from error
 
@@ -82,7 +82,7 @@ class WebhookNotifier:
             self._waiting.put_nowait(notice)
         except asyncio.QueueFull:
             self._telemetry.notified("Dropped")
-            _log.error("Too many messages wait to be sent; this one is dropped", **_named(notice))
+            _log.error("Notification queue is full; dropping message", **_log_fields(notice))
 
     async def run(self, stop: asyncio.Event) -> None:
         """Send queued notifications until ``stop`` is set, then drain the queue."""
@@ -104,20 +104,20 @@ class WebhookNotifier:
     async def _send(self, session: aiohttp.ClientSession, notice: Notice, tries: int) -> None:
         problem = ""
         for number in range(1, tries + 1):
-            problem, again = await self._try(session, notice)
+            problem, retry_after = await self._post(session, notice)
             if not problem:
                 self._telemetry.notified("Sent")
-                _log.info("Notification sent", **_named(notice))
+                _log.info("Notification sent", **_log_fields(notice))
                 return
-            if again is None or number == tries:
+            if retry_after is None or number == tries:
                 break
-            await asyncio.sleep(min(max(again, self._pause * 2 ** (number - 1)), _MAX_BACKOFF_SECONDS))
+            await asyncio.sleep(min(max(retry_after, self._pause * 2 ** (number - 1)), _MAX_BACKOFF_SECONDS))
         self._telemetry.notified("Failed")
-        _log.error("Notification failed", problem=problem, **_named(notice))
+        _log.error("Notification failed", problem=problem, **_log_fields(notice))
 
-    async def _try(self, session: aiohttp.ClientSession, notice: Notice) -> tuple[str, float | None]:
+    async def _post(self, session: aiohttp.ClientSession, notice: Notice) -> tuple[str, float | None]:
         try:
-            address, headers = _address(self._url()), {"Content-Type": "application/json"}
+            address, headers = _parse_url(self._url()), {"Content-Type": "application/json"}
             if self._token_file is not None:
                 headers["Authorization"] = f"Bearer {self._token_file.read_text().strip()}"
         except (OSError, ValueError, ConfigurationError) as error:
@@ -125,16 +125,16 @@ class WebhookNotifier:
         try:
             async with session.post(
                 address, data=json.dumps(self._body(notice)), headers=headers, allow_redirects=False
-            ) as answer:
-                if 200 <= answer.status < 300:
+            ) as response:
+                if 200 <= response.status < 300:
                     return "", None
-                said = (await answer.content.read(_MAX_RESPONSE_BYTES)).decode(errors="replace")
-                passing = answer.status == 429 or answer.status >= 500
-                after = answer.headers.get("Retry-After", "")
+                body = (await response.content.read(_MAX_RESPONSE_BYTES)).decode(errors="replace")
+                retryable = response.status == 429 or response.status >= 500
+                after = response.headers.get("Retry-After", "")
                 pause = float(after) if after.isascii() and after.isdigit() else 0.0
-                return f"{address.host} answered {answer.status}: {said}", pause if passing else None
+                return f"{address.host} returned {response.status}: {body}", pause if retryable else None
         except TimeoutError:
-            return f"{address.host} did not answer within {TIMEOUT_SECONDS:.0f} s", 0.0
+            return f"{address.host} did not respond within {TIMEOUT_SECONDS:.0f} s", 0.0
         except (aiohttp.ClientError, OSError, ValueError) as error:
             return f"{address.host}: {type(error).__name__}", 0.0
 

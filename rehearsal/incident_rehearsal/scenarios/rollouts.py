@@ -31,7 +31,7 @@ def _bad_image(world: World) -> Stage:
     after = world.rng.uniform(360, 720)
     missing = f"{service.tags[1]}-rc{world.rng.randint(1, 9)}"
     world.clock.after(after, lambda: service.roll_out(tag=missing, change=f"release {missing}"))
-    return service.stage(after, f"{service.name} was rolled out with image tag {missing}, which nobody pushed")
+    return service.stage(after, f"{service.name} was rolled out with image tag {missing}, which was never pushed")
 
 
 BAD_IMAGE = Scenario(
@@ -243,7 +243,7 @@ def _unhelpful_fix(world: World) -> Stage:
 
 UNHELPFUL_FIX = Scenario(
     "unhelpful-fix",
-    "A crash after a release that a rollback does not mend",
+    "A crash after a release that a rollback does not fix",
     Truth(Cause.CRASH_AFTER_ROLLOUT, frozenset({Outcome.ESCALATED, Outcome.ROLLED_BACK})),
     _unhelpful_fix,
 )

@@ -82,7 +82,7 @@ def test_what_was_captured_tells_offline_what_the_server_told(
     place = tmp_path / "bundle"
     done = run(control_plane.kubeconfig, "bundle", "-n", fresh_namespace, "-o", str(place))
     assert done.returncode == 0, done.stderr
-    assert "read it before you pass it on" in " ".join(done.stdout.split())
+    assert "Review the bundle before sharing it" in " ".join(done.stdout.split())
     assert cause_of(told(control_plane.kubeconfig, "bundle", str(place))) == cause_of(live)
 
     text = "\n".join(file.read_text() for file in place.rglob("*.json"))
@@ -94,4 +94,4 @@ def test_what_was_captured_tells_offline_what_the_server_told(
 
     again = run(control_plane.kubeconfig, "bundle", "-n", fresh_namespace, "-o", str(place))
     assert again.returncode == 1
-    assert "is there already" in again.stderr
+    assert "already exists" in again.stderr

@@ -17,7 +17,7 @@ def test_it_asks_for_what_an_installation_needs(control_plane: ControlPlane) -> 
     checks = doctor(control_plane, expect=0)
     assert checks["API server"]["verdict"] == "OK"
     assert checks["Kubernetes"]["verdict"] == "OK"
-    assert checks["Your rights"]["verdict"] == "OK", checks["Your rights"]
+    assert checks["Your permissions"]["verdict"] == "OK", checks["Your permissions"]
     assert checks["Resources"]["verdict"] == "SKIPPED"
     assert "docs/install.md" in checks["Resources"]["advice"]
     assert not {"RBAC", "Heartbeats", "Quorum", "Gateway"} & set(checks)
@@ -31,6 +31,6 @@ def test_crds_alone_are_told_from_an_installation(control_plane: ControlPlane) -
     checks = doctor(control_plane, expect=0)
     assert checks["Resources"]["verdict"] == "OK"
     assert checks["Installation"]["verdict"] == "WARN"
-    assert "the CRDs are there, the chart is not" in checks["Installation"]["message"]
+    assert "the CRDs are installed but the chart is not" in checks["Installation"]["message"]
     assert "helm install" in checks["Installation"]["advice"]
     assert not {"RBAC", "Heartbeats", "Quorum", "Gateway", "Admission"} & set(checks)

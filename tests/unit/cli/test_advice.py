@@ -25,7 +25,7 @@ from incident_rehearsal.system import policy
 from tests.unit.cli.stage import PLAN, Stage, applied, incident, words
 from tests.unit.consensus.council import NOW, plan
 
-UNDO = "`ic undo web-crash -n shop` takes the change back"
+UNDO = "`ic undo web-crash -n shop` reverts the change"
 UNTIL = {"deadline": NOW + timedelta(minutes=10)}
 
 
@@ -45,7 +45,7 @@ def test_a_fix_that_was_only_recommended_comes_with_its_command() -> None:
         return said(phase, plan=of, outcome=outcome)
 
     command = "`kubectl rollout undo deployment/web -n shop --to-revision=3`"
-    assert recommended(back) == f"nothing was changed; to carry the plan out: {command}"
+    assert recommended(back) == f"nothing was changed; to apply the plan manually: {command}"
     assert command in recommended(back, Outcome.EXPIRED, Phase.ESCALATED)
     in_git = back.model_copy(update={"proposal_only": True})
     assert "`ic proposal web-crash -n shop` prints the change to make in git" in recommended(in_git)
@@ -53,7 +53,7 @@ def test_a_fix_that_was_only_recommended_comes_with_its_command() -> None:
 
 def test_what_is_measured_says_until_when_by_what_and_how_to_take_it_back_now() -> None:
     assert said(Phase.VERIFYING, execution=applied(), **UNTIL) == (
-        f"nothing has to be done while it is measured, until 12:10:00Z at the latest; {UNDO} now"
+        f"no action needed during verification, until 12:10:00Z at the latest; {UNDO} now"
     )
     query = PromQLCheck(name="errors", query="up", operator="<", threshold="0.01")
     of = plan(verification=VerificationPlan(promql=[query]))
@@ -65,12 +65,14 @@ def test_what_is_measured_says_until_when_by_what_and_how_to_take_it_back_now() 
 def test_what_was_measured_to_be_over_does_not_stand_there_as_firing() -> None:
     over = Verification(checks=[Check(name="AlertResolved", result=CheckResult.PASS)])
     ended = incident(Phase.RESOLVED, outcome=Outcome.REMEDIATED, verification=over)
-    assert "WebDown (over)" in Stage.of(ended).run("show", "web-crash").out
+    assert "WebDown (resolved)" in Stage.of(ended).run("show", "web-crash").out
 
 
 def test_what_is_under_way_can_be_stopped_where_something_would_be_done() -> None:
-    stop = "`ic claim web-crash -n shop` keeps the operator from changing anything"
-    assert said(Phase.VOTING, **UNTIL).endswith(f"the agents vote on the plan, until 12:10:00Z at the latest; {stop}")
+    stop = "`ic claim web-crash -n shop` stops automatic changes"
+    assert said(Phase.VOTING, **UNTIL).endswith(
+        f"the agents are voting on the plan, until 12:10:00Z at the latest; {stop}"
+    )
     assert stop not in said(Phase.VOTING, mode="Observe")
     assert stop not in said(Phase.ROLLING_BACK)
 
@@ -83,7 +85,7 @@ def test_an_undo_is_offered_only_where_something_can_be_undone() -> None:
 
 
 def test_who_turned_a_plan_down_can_ask_for_another() -> None:
-    again = "`ic trigger deployment/web -n shop` asks for a new plan"
+    again = "`ic trigger deployment/web -n shop` requests a new plan"
     assert again in said(Phase.CLOSED, outcome=Outcome.REJECTED)
     assert again not in said(Phase.CLOSED, outcome=Outcome.SELF_HEALED)
 
@@ -100,8 +102,8 @@ def test_after_an_undo_by_a_person_it_says_how_changes_are_allowed_again() -> No
 @pytest.mark.parametrize(
     ("phase", "was", "by_now", "told"),
     [
-        (Phase.AWAITING_APPROVAL, "Approve", "Auto", "which counts for new plans: this one still waits for a yes"),
-        (Phase.CLOSED, "Observe", "Approve", "; `kubectl incident trigger deployment/web -n shop` asks for a new plan"),
+        (Phase.AWAITING_APPROVAL, "Approve", "Auto", "which applies to new plans: this one still needs approval"),
+        (Phase.CLOSED, "Observe", "Approve", "; `kubectl incident trigger deployment/web -n shop` requests a new plan"),
         (Phase.CLOSED, "Approve", "Approve", ""),
         (Phase.CLOSED, "Approve", "Observe", ""),
     ],
@@ -110,5 +112,5 @@ def test_a_policy_that_allows_more_by_now_is_told(phase: Phase, was: str, by_now
     where = Stage.of(incident(phase, mode=was, outcome=Outcome.RECOMMENDED if phase.terminal else None))
     where.cluster.put(kinds.REMEDIATION_POLICY, policy(Mode(by_now), name="shop").to_json())
     page = words(where.run("show", "web-crash", columns=300).out)
-    assert (f"policy shop is in mode {by_now} by now" in page) == bool(told)
+    assert (f"policy shop is now in mode {by_now}" in page) == bool(told)
     assert told in page

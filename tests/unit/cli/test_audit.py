@@ -98,7 +98,7 @@ def test_a_drill_all_that_ended_is_back_and_proves_what_it_proved(record: Path) 
     assert (ran.code, new.incidents()) == (0, {})
     assert "2 of 2 would be restored" in ran.out
     ran = new.run("audit", "restore", str(record))
-    assert (ran.code, "shop/api was not over" in words(ran.out)) == (0, True)
+    assert (ran.code, "shop/api skipped: still open" in words(ran.out)) == (0, True)
     found, was = new.incidents(), story("web-crash", UID)
     assert found.keys() == {"web-crash", "db"}
     assert found["web-crash"]["status"]["timeline"] == was["status"]["timeline"]
@@ -109,17 +109,17 @@ def test_a_drill_all_that_ended_is_back_and_proves_what_it_proved(record: Path) 
     for more in ([], ["--dry-run"]):
         told = new.run("audit", "restore", str(record), *more).out
         assert "0 of 2" in told
-        assert "2 are there already" in told
+        assert "2 already present" in told
     again = new.run("audit", "restore", str(record))
-    assert (again.code, again.out.count("is there already")) == (0, 2)
+    assert (again.code, again.out.count("  already present")) == (0, 2)
     assert new.incidents() == found
 
 
 def test_what_was_restored_is_remembered_again(record: Path) -> None:
     new = NewCluster()
     ran = new.run("audit", "restore", str(record), "--operator-namespace", "not-there-yet")
-    assert (ran.code, "the chart must be installed" in words(ran.out)) == (0, True)
-    assert "Nothing is remembered yet" in new.run("memory", "stats").out
+    assert (ran.code, "install the chart" in words(ran.out)) == (0, True)
+    assert "No incident history yet" in new.run("memory", "stats").out
     for _ in range(2):
         assert new.run("audit", "restore", str(record)).code == 0
         assert "2 incidents since" in new.run("memory", "stats").out
@@ -197,7 +197,7 @@ def test_an_incident_whose_record_was_changed_is_left_out(record: Path) -> None:
     new = NewCluster()
     ran = new.run("audit", "restore", str(record))
     assert (ran.code, list(new.incidents())) == (1, ["db"])
-    assert "shop/web-crash left out: event 1: the event was changed" in words(ran.out)
+    assert "shop/web-crash skipped: event 1: the event was changed" in words(ran.out)
 
 
 def test_others_of_the_same_name_and_missing_namespaces_are_told(record: Path) -> None:
@@ -238,8 +238,8 @@ def test_a_copy_is_compared_once_it_has_the_name_of_a_sink(record: Path) -> None
     taken = story("db", "u-db")
     taken["status"]["recorded"] = {name: {"number": 3, "digest": "sha256:00", "serial": 2} for name in ("pg", "s3")}
     refused = Stage(FakeCluster(taken)).run("audit", "verify", str(record), "--with-cluster", columns=400)
-    assert "Incidents know pg, s3, not " in words(refused.out + refused.err)
-    assert "for a copy write `pg: {type: file, path: ...}`" in words(refused.out + refused.err)
+    assert "Incidents were delivered to pg, s3, not " in words(refused.out + refused.err)
+    assert "to verify a copy, add `pg: {type: file, path: ...}`" in words(refused.out + refused.err)
     sinks = record.with_name("sinks.yaml")
     sinks.write_text(f"pg: {{type: file, path: {record}}}")
     ran = Stage(FakeCluster(taken)).run("audit", "verify", "pg", "--sinks", str(sinks), "--with-cluster", columns=400)
@@ -249,9 +249,9 @@ def test_a_copy_is_compared_once_it_has_the_name_of_a_sink(record: Path) -> None
 @pytest.mark.parametrize(
     ("source", "sinks", "said"),
     [
-        ("nothing", "", "no sink is set here"),
-        ("x", "a: {type: file, path: /tmp/e}", "there are a"),
-        ("", "a: {type: file, path: /tmp/e}\nb: {type: file, path: /tmp/e}", "there are a, b"),
+        ("nothing", "", "no sink is configured"),
+        ("x", "a: {type: file, path: /tmp/e}", "available sinks: a"),
+        ("", "a: {type: file, path: /tmp/e}\nb: {type: file, path: /tmp/e}", "available sinks: a, b"),
         ("a", "a: {type: fil}", "a is of type 'fil'"),
         ("", "a: {type: s3}", "bucket is missing"),
     ],

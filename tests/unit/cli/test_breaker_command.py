@@ -32,7 +32,7 @@ def test_of_one_that_a_person_tripped_it_says_what_the_api_server_knows() -> Non
     written = {"manager": "kubectl-create", "time": "2026-03-01T11:30:00Z", "fieldsV1": {"f:data": {"f:state": {}}}}
     where.cluster.objects["configmaps", NAMESPACE, BREAKER_CONFIG_MAP]["metadata"]["managedFields"] = [written]
     out = words(where.run("breaker", "status").out)
-    assert "Stopped by a person (kubectl-create) at 2026-03-01 11:30:00Z: we look into it" in out
+    assert "Stopped by a user (kubectl-create) at 2026-03-01 11:30:00Z: we look into it" in out
 
 
 def test_reset_asks_and_records_who_when_and_why() -> None:

@@ -56,7 +56,7 @@ def test_a_namespace_is_written_and_can_be_diagnosed(tmp_path: Path) -> None:
     place = tmp_path / "b"
     done = run("bundle", "-n", NS, "-o", str(place))
     assert done.exit_code == 0, done.output
-    assert "not read: metrics: no Prometheus is configured" in done.stdout
+    assert "missing evidence: metrics: no Prometheus is configured" in done.stdout
     told = json.loads(run("diagnose", "bundle", str(place), "-o", "json").stdout)
     assert told["hypotheses"][0]["object"]["name"] == "web"
 
@@ -88,8 +88,8 @@ def test_without_a_folder_it_is_named_by_incident_and_time(tmp_path: Path, monke
 def test_an_existing_folder_is_refused_before_anybody_is_asked(tmp_path: Path) -> None:
     done = run("bundle", "-o", str(tmp_path))
     assert done.exit_code == 1
-    assert "is there already" in done.stderr
-    assert "choose another folder" in done.stderr
+    assert "already exists" in done.stderr
+    assert "choose another directory" in done.stderr
 
 
 def test_an_incident_that_does_not_exist_is_not_found(tmp_path: Path) -> None:
@@ -99,7 +99,7 @@ def test_an_incident_that_does_not_exist_is_not_found(tmp_path: Path) -> None:
 def test_who_may_read_nothing_gets_no_empty_bundle(tmp_path: Path) -> None:
     done = run("bundle", "-o", str(tmp_path / "b"), refuse=kinds.ALL)
     assert done.exit_code == 4
-    assert "nothing may be read" in done.stderr
+    assert "all reads were denied" in done.stderr
     assert not list(tmp_path.iterdir())
 
 
@@ -122,7 +122,7 @@ def test_a_full_disk_is_named_with_what_to_do(tmp_path: Path, monkeypatch: pytes
     monkeypatch.setattr(writer, "_write", full)
     done = run("bundle", "-o", str(tmp_path / "b"))
     assert done.exit_code == 1
-    assert f"the disk of {tmp_path} is full" in " ".join(done.stderr.split())
+    assert f"the disk or quota for {tmp_path} is full" in " ".join(done.stderr.split())
     assert f"`df -h {tmp_path}`" in done.stderr
     assert not list(tmp_path.iterdir())
 

@@ -56,7 +56,7 @@ def test_an_edit_is_shown_by_its_line_its_tool_and_its_age():
     assert "data.app.yaml line 2: size: 10 → size: 0" in night.says()
     assert "ConfigMap/shop/settings" in night.says("cm/settings")
     assert "did you mean configmap?" in night.says("confgmap/settings", code=2)
-    assert "No change of deployment is remembered of the last 2h in namespace shop" in night.says("deployment")
+    assert "No changes to deployment recorded in the last 2h in namespace shop" in night.says("deployment")
 
 
 def test_what_the_operator_took_back_is_told_as_the_persons_wish():
@@ -96,7 +96,7 @@ def test_who_is_away_is_named_and_what_the_other_says_is_marked():
     night.journals[Role.VERIFICATION].away = True
     night.edit("pool:\n  size: 0\nlog: info", minutes=20)
     said = night.says()
-    assert "one journal alone says so" in said
+    assert "recorded by only one agent" in said
     assert "Note: verification: the change journal has not been updated since" in said
 
 

@@ -127,9 +127,9 @@ class TestLooking:
     def test_show_and_list_name_who_has_it(self) -> None:
         stage = Stage.of(held("bob@example.com"))
         page = words(stage.run("show", "web-crash").out)
-        assert "Taken over by bob@example.com, 5m" in page
+        assert "Claimed by bob@example.com, 5m" in page
         assert "claim web-crash -n shop --release` hands it back" in page
-        assert "taken over by bob@example.com" in words(stage.run("list").out)
+        assert "claimed by bob@example.com" in words(stage.run("list").out)
 
     def test_show_says_until_when_it_is_snoozed(self) -> None:
         snooze = Snooze(by="bob@example.com", until=NOW + timedelta(minutes=30))

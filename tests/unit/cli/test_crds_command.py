@@ -49,8 +49,8 @@ def test_check_names_what_differs_and_writes_nothing() -> None:
     stage.cluster.put(CUSTOM_RESOURCE_DEFINITION, old())
     ran = stage.run("crds", "check")
     assert ran.code == 1
-    assert f"{AGENTS} is of another version: spec.versions[0].schema" in words(ran.err)
-    assert "former is not ours" in words(ran.err)
+    assert f"{AGENTS} is from another version: spec.versions[0].schema" in words(ran.err)
+    assert "former is unexpected" in words(ran.err)
     assert "kubectl apply --server-side" in words(ran.err)
     assert stage.cluster.patches == []
 

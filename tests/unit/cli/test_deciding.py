@@ -36,7 +36,7 @@ class TestApprove:
 
     def test_shows_cause_change_risk_and_votes_before_it_asks(self) -> None:
         ran = Stage.of(incident()).run("approve", "web-crash", answer="n\n")
-        for part in ("CrashAfterRollout, 90%", "image 2 → 1", "Risk Low", "6 of 6 approve", "signatures hold"):
+        for part in ("CrashAfterRollout, 90%", "image 2 → 1", "Risk Low", "6 of 6 approve", "signatures are valid"):
             assert part in words(ran.out)
         assert "Approve this plan for shop/web-crash?" in ran.err
 
@@ -141,7 +141,7 @@ class TestApprove:
         ran = stage.run("approve", "web-crash", "--yes")
         assert ran.code == 0
         assert "Not verified" in ran.out
-        assert "needs ClusterRole incident-verifier, bound cluster-wide" in words(ran.out)
+        assert "ClusterRole incident-verifier with a ClusterRoleBinding" in words(ran.out)
 
     @pytest.mark.parametrize("phase", [p for p in Phase if p is not Phase.AWAITING_APPROVAL])
     def test_in_any_other_phase_it_is_refused(self, phase: Phase) -> None:

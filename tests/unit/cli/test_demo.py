@@ -60,8 +60,8 @@ def test_it_tells_of_one_incident_that_is_mended_and_one_whose_fix_is_undone(sto
 
     assert "Resolved: Remediated" in mended
     assert "The workload is healthy" in mended
-    assert "Undone from the recorded pre-image" in undone
-    assert "Escalated: people are asked; nothing left changed" in undone
+    assert "Undone using the recorded previous values" in undone
+    assert "Escalated: manual action required; no changes remain" in undone
 
 
 @pytest.mark.parametrize(
@@ -133,8 +133,8 @@ def test_colour_adds_nothing_but_colour(story: str) -> None:
 
 def test_no_forged_certificate_is_accepted(story: str) -> None:
     assert "INVALID" not in story
-    assert "NOT REFUSED" not in story
-    assert " ".join(story.split()).count("is refused: BadEnvelope") == 2
+    assert "NOT REJECTED" not in story
+    assert " ".join(story.split()).count("is rejected (BadEnvelope)") == 2
 
 
 def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: str) -> None:
@@ -143,7 +143,7 @@ def test_an_incident_takes_forty_lines_at_most_and_its_message_a_dozen(story: st
 
 def test_who_is_on_call_is_told_only_of_what_is_for_people(story: str) -> None:
     mended, undone = story.split("2 of 2:")
-    assert "Message      ✓ none: nobody was called" in mended
+    assert "Message      ✓ on-call was not paged" in mended
     assert "Message      • Action required: CrashAfterRollout" in undone
     assert "Last change: " in undone
     assert re.search(r"^ +kubectl incident claim \S+ -n \S+ *$", undone, re.MULTILINE)

@@ -36,7 +36,7 @@ def test_a_refusal_by_the_policy_is_the_proof() -> None:
     cluster = LateCluster(accepts=0)
     ran = Stage(cluster).run("keys", "guarded")
     assert ran.code == 0
-    assert "no Secret can be made here but the agents' keys" in words(ran.out)
+    assert "can create only the agents' key Secrets" in words(ran.out)
 
 
 def test_what_is_asked_for_is_a_token_of_another_identity_and_only_as_a_dry_run() -> None:
@@ -58,7 +58,7 @@ def test_where_the_secret_would_have_been_made_it_says_so_and_what_to_do() -> No
     cluster = LateCluster(accepts=guarded.ATTEMPTS)
     ran = Stage(cluster).run("keys", "guarded")
     assert ran.code == 1
-    assert "could have been made" in words(ran.err)
+    assert "can create a token Secret" in words(ran.err)
     assert "kubectl get validatingadmissionpolicies" in words(ran.err)
     assert len(cluster.asked) == guarded.ATTEMPTS
 

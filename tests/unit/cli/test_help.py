@@ -30,7 +30,7 @@ def test_help_tells_how_a_bundle_is_made_by_hand() -> None:
 
 def test_the_exit_codes_are_documented() -> None:
     for app in (full_app(), plugin_app()):
-        assert "5  the API server is away" in CliRunner().invoke(app, ["-h"]).stdout
+        assert "5  the API server is unavailable" in CliRunner().invoke(app, ["-h"]).stdout
 
 
 def test_the_plugin_has_the_commands_of_people_and_no_processes() -> None:

@@ -26,9 +26,9 @@ class TestAHistory:
         self.write(files, done(), done(), undecided)
         ran = files.verify()
         assert ran.code == 0
-        assert ran.out.splitlines()[0] == "VERIFIED  2 of 2 verified; in 1 more nothing was decided"
+        assert ran.out.splitlines()[0] == "VERIFIED  2 of 2 verified; 1 more without a decision"
         assert ran.out.count("✓ VERIFIED  shop/web-crash") == 2
-        assert "not covered, since no vote signs it:" in ran.out
+        assert "not covered by the signatures:" in ran.out
 
     def test_one_that_is_false_fails_all_and_its_first_false_claim_is_named(self, files: Files) -> None:
         self.write(files, done(), renamed("b"))
@@ -64,7 +64,7 @@ class TestAHistory:
 
     def test_a_name_may_repeat_across_namespaces(self, files: Files) -> None:
         self.write(files, done(), renamed("web-crash", "bank"))
-        assert "say which: NAMESPACE/NAME" in words(files.verify("web-crash").err)
+        assert "specify NAMESPACE/NAME" in words(files.verify("web-crash").err)
         assert files.verify("shop/web-crash").code == 0
         assert files.verify("web-crash", "-n", "shop").code == 0
         assert files.verify("bank/web-crash").code == 1

@@ -55,7 +55,7 @@ class TestInit:
         before = {role: key(installed.cluster, role).key_id for role in Role}
         again = installed.run("keys", "init")
         assert again.code == 0
-        assert again.out.count("kept its key") == 6
+        assert again.out.count("key unchanged") == 6
         assert {role: key(installed.cluster, role).key_id for role in Role} == before
         assert installed.cluster.patches == []
 
@@ -66,7 +66,7 @@ class TestInit:
     def test_registers_the_key_of_a_secret_that_was_there_before(self, installed: Stage) -> None:
         brought = key(installed.cluster)
         del installed.cluster.objects[(kinds.AGENT.resource, None, "diagnosis")]
-        assert "registered the key of its Secret" in installed.run("keys", "init").out
+        assert "registered the key from its Secret" in installed.run("keys", "init").out
         assert listed(installed.cluster) == [brought.key_id]
 
     def test_makes_a_key_for_an_agent_whose_secret_is_gone_and_lists_it_beside_the_old_one(
@@ -74,7 +74,7 @@ class TestInit:
     ) -> None:
         lost = listed(installed.cluster)
         del installed.cluster.objects[(kinds.SECRET.resource, NAMESPACE, "agent-diagnosis-key")]
-        assert "its Secret was gone" in installed.run("keys", "init").out
+        assert "Secret was missing" in installed.run("keys", "init").out
         assert listed(installed.cluster) == [*lost, key(installed.cluster).key_id]
 
     def test_lists_the_key_of_a_secret_that_was_replaced(self, installed: Stage) -> None:
@@ -140,7 +140,7 @@ class TestRotate:
         before = key(installed.cluster).key_id
         ran = installed.run("keys", "rotate", "diagnosis")
         assert ran.code == 1
-        assert "4 keys of it still count" in words(ran.err)
+        assert "already has 4 valid keys" in words(ran.err)
         assert key(installed.cluster).key_id == before
 
     def test_an_agent_that_is_not_there_is_named(self, installed: Stage) -> None:
@@ -220,7 +220,7 @@ class TestARotationThatFails:
         installed.cluster.writes, installed.cluster.lost = 0, {3: (Unavailable("away"), False)}
         ran = installed.run("keys", "rotate", "diagnosis", "--overlap-hours", "0")
         assert ran.code == 5
-        assert "is stored and counts" in words(ran.err)
+        assert "is stored and valid" in words(ran.err)
         assert "kubectl edit agent diagnosis" in words(ran.err)
 
 
@@ -231,26 +231,27 @@ class TestList:
         installed.now = NOW + timedelta(days=340)
         assert installed.run("keys", "list").out.count("soon: rotate it") == 6
         installed.now = NOW + timedelta(days=366)
-        assert installed.run("keys", "list").out.count("RAN OUT") == 6
+        assert installed.run("keys", "list").out.count("EXPIRED") == 6
 
     def test_the_previous_key_is_told_from_one_that_must_be_rotated(self, installed: Stage) -> None:
         told(installed, key(installed.cluster).key_id)
         installed.run("keys", "rotate", "diagnosis")
         out = installed.run("keys", "list").out
         assert "soon: rotate it" not in out
-        assert "previous key, runs out by itself" in words(out)
-        assert f"STILL SIGNED WITH, before then: restart it, its Secret holds {key(installed.cluster).key_id[:12]}" in (
-            words(out)
+        assert "previous key, expires" in words(out)
+        assert (
+            f"STILL IN USE, before it expires: restart it, its Secret holds {key(installed.cluster).key_id[:12]}"
+            in (words(out))
         )
         told(installed, key(installed.cluster).key_id)
-        assert "STILL SIGNED WITH" not in installed.run("keys", "list").out
+        assert "STILL IN USE" not in installed.run("keys", "list").out
 
     def test_an_agent_that_signs_with_a_key_that_ran_out_is_shown(self, installed: Stage) -> None:
         told(installed, key(installed.cluster).key_id)
         installed.run("keys", "rotate", "diagnosis", "--overlap-hours", "0", "--no-restart")
-        line = next(line for line in words_by_line(installed.run("keys", "list").out) if "RAN OUT" in line)
+        line = next(line for line in words_by_line(installed.run("keys", "list").out) if "EXPIRED" in line)
         assert line.startswith("diagnosis *")
-        assert "its votes count for nothing: restart it" in line
+        assert "its votes are ignored: restart it" in line
 
     @pytest.mark.parametrize("readable", [True, False])
     def test_a_restart_is_not_advised_where_the_secret_holds_no_key_that_counts(
@@ -262,14 +263,14 @@ class TestList:
         if not readable:
             installed.cluster.refuse[("get", "secrets")] = Forbidden("no")
         installed.cluster.put(kinds.SECRET, secret)
-        line = next(line for line in words_by_line(installed.run("keys", "list").out) if "RAN OUT" in line)
+        line = next(line for line in words_by_line(installed.run("keys", "list").out) if "EXPIRED" in line)
         assert "incident-commander keys rotate diagnosis -n incident-commander" in line
         assert "restart" not in line
 
     def test_where_the_secret_is_gone_it_is_made_first(self, installed: Stage) -> None:
         told(installed, "cd" * 32)
         del installed.cluster.objects[(kinds.SECRET.resource, NAMESPACE, "agent-diagnosis-key")]
-        assert "its Secret is gone: incident-commander keys init -n" in words(installed.run("keys", "list").out)
+        assert "its Secret is missing: incident-commander keys init -n" in words(installed.run("keys", "list").out)
 
     def test_an_agent_that_signs_with_a_key_nobody_listed_is_shown(self, installed: Stage) -> None:
         told(installed, "cd" * 32)

@@ -107,7 +107,7 @@ class TestShow:
         for part in (
             "90% CrashAfterRollout",
             "Pod/shop/web-1 status.phase: Failed",
-            "not readable: Prometheus did not answer",
+            "missing evidence: Prometheus did not answer",
             '- "web:2" + "web:1"',
             "6 of 6 approve, 4 needed",
             "6 signed approvals",
@@ -134,25 +134,25 @@ class TestShow:
         waiting = waiting.model_copy(update={"spec": waiting.spec.model_copy(update={"approval": other})})
         out = words(Stage.of(waiting).run("show", "web-crash").out)
         assert "the stored Approve by ann is for sha256:000000000000…, not for this plan" in out
-        assert "counts for nothing" in out
+        assert "is ignored" in out
         assert "kubectl incident approve web-crash -n shop" in out
 
     def test_an_approval_of_this_plan_is_not_questioned(self) -> None:
         waiting = incident()
         mine = Approval(plan_digest=PLAN.digest, decision="Approve", approver="ann")
         waiting = waiting.model_copy(update={"spec": waiting.spec.model_copy(update={"approval": mine})})
-        assert "counts for nothing" not in words(Stage.of(waiting).run("show", "web-crash").out)
+        assert "is ignored" not in words(Stage.of(waiting).run("show", "web-crash").out)
 
     @pytest.mark.parametrize("phase", [Phase.DIAGNOSING, Phase.VOTING, Phase.AWAITING_APPROVAL])
     def test_without_enough_agents_it_says_that_nothing_can_be_certified(self, phase: Phase) -> None:
         out = words(Stage.of(incident(phase), agents=COUNCIL.agents[:3]).run("show", "web-crash").out)
-        assert "nothing can be certified" in out
+        assert "no plan can be certified" in out
         assert "3 Agents have a valid key, 4 are needed" in out
         assert "incident approve" not in out
 
     def test_agents_that_are_gone_since_the_vote_make_an_approval_pointless(self) -> None:
         out = words(Stage.of(incident(), agents=COUNCIL.agents[:5]).run("show", "web-crash").out)
-        assert "an approval would lead to nothing" in out
+        assert "an approval would have no effect" in out
         assert "incident approve" not in out
 
     def test_who_may_not_read_agents_is_shown_the_rest(self) -> None:
@@ -167,7 +167,7 @@ class TestShow:
         assert "kubectl incident undo web-crash -n shop" in out
         undone = incident(Phase.ESCALATED, execution=applied(StepOutcome.UNDONE))
         out = words(Stage.of(undone).run("show", "web-crash").out)
-        assert "a person has to look at this" in out
+        assert "manual action required" in out
         assert "incident undo" not in out
 
     def test_votes_about_an_earlier_plan_are_not_passed_off_as_votes_on_this_one(self) -> None:
@@ -180,7 +180,7 @@ class TestShow:
         new = incident(
             Phase.PENDING, plan=None, consensus=Consensus(), hypotheses=[], gaps=[], timeline=[], approval=None
         )
-        assert re.search("Cause +none was named", Stage.of(new).run("show", "web-crash").out)
+        assert re.search("Cause +not identified", Stage.of(new).run("show", "web-crash").out)
         out = Stage.of(new).run("show", "web-crash", "-o", "wide").out
         assert "AlertFiring  WebDown" in out
 
@@ -259,14 +259,14 @@ class TestACascade:
 
     def test_an_effect_names_its_root(self) -> None:
         out = words(Stage.of(self.effect("till", Phase.PENDING)).run("show", "till").out)
-        assert "Effect of shop/web-crash, which it waits for" in out
-        assert "effect of shop/web-crash" in words(Stage.of(self.effect("till", Phase.PENDING)).run("list").out)
+        assert "Caused by shop/web-crash, which it waits for" in out
+        assert "caused by shop/web-crash" in words(Stage.of(self.effect("till", Phase.PENDING)).run("list").out)
 
     def test_a_cascade_is_one_entry_of_the_list(self) -> None:
         stage = Stage.of(incident(), self.effect("till", Phase.PENDING), self.effect("cart", Phase.DIAGNOSING))
         lines = stage.run("list").out.splitlines()
         assert [line.split()[0] for line in lines if not line.startswith(" ")] == ["NAME", "web-crash", "cart"]
-        assert [line.strip() for line in lines[3:5]] == ["└ till", "Deployment/web  waits for it"]
+        assert [line.strip() for line in lines[3:5]] == ["└ till", "Deployment/web  waiting for the root Incident"]
 
     def test_a_page_without_the_right_to_list_is_a_page(self) -> None:
         stage = Stage.of(incident())
@@ -301,7 +301,7 @@ class TestErrors:
         ran = Stage.of().run("show", "nope")
         assert ran.code == 3
         assert "nope" in ran.err
-        assert "only namespace shop was looked in; `kubectl incident list -A`" in words(ran.err)
+        assert "only namespace shop was searched; list all Incidents with `kubectl incident list -A`" in words(ran.err)
         assert "install" not in ran.err
 
     def test_a_missing_target_names_the_command_that_lists_its_kind(self) -> None:
@@ -350,7 +350,7 @@ def test_an_unknown_meta_is_shown_without_an_age() -> None:
 def test_an_incident_without_a_proposal_says_so() -> None:
     ran = Stage.of(incident()).run("proposal", "web-crash")
     assert ran.code == 1
-    assert "its plan proposes nothing for a repository" in words(ran.err)
+    assert "the plan has no GitOps proposal" in words(ran.err)
 
 
 @pytest.mark.parametrize(
@@ -369,7 +369,7 @@ def test_an_incident_without_a_proposal_says_so() -> None:
 )
 def test_what_only_a_person_can_clear_is_named_with_its_command(told: str, command: str) -> None:
     page = words(Stage.of(incident(Phase.ESCALATED, message=told)).run("show", "web-crash", columns=200).out)
-    assert "Next: a person has to look at this" in page
+    assert "Next: manual action required" in page
     assert command in page
 
 

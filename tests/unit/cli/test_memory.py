@@ -40,7 +40,7 @@ def test_a_post_mortem_that_was_imported_is_told_to_whoever_looks_at_an_incident
     stage = remembered()
     ran = stage.run("memory", "import", str(post_mortems), "-n", "shop", columns=160)
     assert ran.code == 0
-    assert "Brought to namespace incident-commander: 1 incident; left out: 1 entry." in words(ran.out)
+    assert "Imported into namespace incident-commander: 1 incident; skipped: 1 entry." in words(ran.out)
     assert "notes.md: no date in it" in words(ran.err)
     page = words(stage.run("show", "web-crash", columns=160).out)
     assert "Seen before once 2024-10-17: WebDown: the shop was away" in page
@@ -173,7 +173,7 @@ def test_stats_tell_how_often_a_runbook_was_right_and_how_sure_that_is() -> None
     ]
     stage = remembered(*some)
     out = words(stage.run("memory", "stats", columns=160).out)
-    assert "5 incidents since 2026-02-24: 5 of this cluster" in out
+    assert "5 incidents since 2026-02-24: 5 from this cluster" in out
     assert "rollback 4 1 0 0 38% to 96%" in out
     assert "detection 4 1 0 0 38% to 96%" in out
     told = json.loads(stage.run("memory", "stats", "-o", "json").out)
@@ -205,11 +205,11 @@ def test_what_this_cluster_remembers_itself_is_not_counted_twice(tmp_path: Path)
     stage = remembered(record("cart-1", 40, helped=True))
     (tmp_path / "own.jsonl").write_text(stage.run("memory", "export").out)
     ran = stage.run("memory", "import", str(tmp_path / "own.jsonl"), columns=160)
-    assert "incident-commander: 0 incidents; 1 of this cluster" in words(ran.out)
+    assert "incident-commander: 0 incidents; 1 already recorded by this cluster" in words(ran.out)
     assert len(stage.run("memory", "export").out.splitlines()) == 1
 
 
 def test_a_file_without_incidents_is_named(tmp_path: Path) -> None:
     (tmp_path / "page.json").write_text('{"incidents": []}')
     ran = remembered().run("memory", "import", str(tmp_path / "page.json"), columns=160)
-    assert "page.json: no incident is in it" in words(ran.err)
+    assert "page.json: no incidents found" in words(ran.err)

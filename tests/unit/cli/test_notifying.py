@@ -58,12 +58,12 @@ def test_a_dry_run_shows_who_hears_of_it_and_when_and_what_it_says() -> None:
     ran = stage(LADDER).run("notify", "--dry-run", "--sample", "Escalated", "-n", "shop")
     out = words(ran.out)
     assert ran.code == 0
-    assert "at once chat Escalated NotificationPolicy policy-0" in out
+    assert "immediately chat Escalated NotificationPolicy policy-0" in out
     assert "after 5m lead Escalated NotificationPolicy policy-0" in out
     assert "Action required: Example, Deployment/example in shop" in out
     assert "https://w/Example" in out
     unruled = words(stage().run("notify", "--dry-run", "--sample", "Escalated", "-n", "shop").out)
-    assert "at once chat Escalated no policy matches at once lead Escalated" in unruled
+    assert "immediately chat Escalated no policy matches immediately lead Escalated" in unruled
 
 
 def test_reminders_are_shown_once_with_how_many_follow() -> None:
@@ -79,11 +79,11 @@ def test_it_says_what_is_wrong_with_a_policy_and_when_nobody_hears() -> None:
     out = words(ran.out)
     assert ran.code == 7, "a pipeline that checks policies stops"
     assert "policy-0: unknown destination caht: add it to the chart's notifications.destinations" in out
-    assert "Nobody is told." in out
+    assert "No notifications would be sent." in out
     missing = words(where.run("notify", "--dry-run", "--sample", "Escalated", "-n", "shop", columns=200).out)
-    assert "at once caht Escalated NotificationPolicy policy-0, but there is no such destination" in missing
+    assert "immediately caht Escalated NotificationPolicy policy-0, but there is no such destination" in missing
     assert "Action required: Example" in missing
-    assert "Nothing has happened yet" in words(where.run("notify", "--dry-run", "web-crash", "-n", "shop").out)
+    assert "no event to notify about yet" in words(where.run("notify", "--dry-run", "web-crash", "-n", "shop").out)
 
 
 def test_a_policy_is_tried_before_it_is_applied_and_before_anything_is_installed(tmp_path: Path) -> None:
@@ -95,7 +95,9 @@ def test_a_policy_is_tried_before_it_is_applied_and_before_anything_is_installed
         return ran.code, words(ran.out + ran.err)
 
     code, out = tried(stage({"notify": [{"destination": "chat"}]}), {"notify": [{"destination": "lead"}]})
-    assert (code, "at once lead" in out, "at once chat" in out) == (0, True, False), "it replaces that of its name"
+    assert (code, "immediately lead" in out, "immediately chat" in out) == (0, True, False), (
+        "it replaces that of its name"
+    )
     assert tried(stage(), {"notify": [{"destination": "caht"}]})[0] == 7
     code, out = tried(stage(), {"notify": [{"events": ["Ended"]}]})
     assert (code, "spec.notify.0.destination" in out) == (7, True)
@@ -117,7 +119,7 @@ def test_the_page_of_an_incident_says_who_was_told() -> None:
     told = {"chat": Told(at=NOW), "lead": Told(missed=2)}
     where = Stage(FakeCluster(incident(told=told).to_json() | {"kind": "Incident"}))
     out = words(where.run("show", "web-crash", "-n", "shop", "-o", "wide").out)
-    assert f"Told chat {NOW:%Y-%m-%d %H:%M:%S}Z lead could not be told; an Event says why" in out
+    assert f"Notifications chat {NOW:%Y-%m-%d %H:%M:%S}Z lead delivery failed" in out
 
 
 @pytest.mark.parametrize("arguments", [(), ("--dry-run",), ("--dry-run", "--test", "chat"), ("web-crash",)])
@@ -163,9 +165,9 @@ def test_a_test_sends_one_message_that_says_what_it_is(
     file.write_text(f"audit: {{type: webhook, url: 'http://127.0.0.1:{chat.server_port}'}}")
     monkeypatch.setenv(SETTING, str(file))
     ran = where.run("notify", "--test", "audit")
-    assert (ran.code, words(ran.out).strip()) == (0, "audit took the message.")
+    assert (ran.code, words(ran.out).strip()) == (0, "audit accepted the message.")
     (message,) = chat.got
-    assert (message["event"], "Nothing is wrong" in message["message"]) == ("Test", True)
+    assert (message["event"], "test notification" in message["message"]) == ("Test", True)
     assert where.run("notify", "--test", "audit", "--sample", "ApprovalRequired").code == 0
     looks = chat.got[-1]
     assert (looks["event"], looks["test"], looks["decisions"][0]) == ("ApprovalRequired", True, "Approve")

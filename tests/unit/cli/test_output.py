@@ -22,5 +22,5 @@ def test_output_that_cannot_be_written_is_an_error_and_no_traceback() -> None:
             check=False,
         )
     assert done.returncode == 1
-    assert done.stderr.startswith("error: cannot write the output\nfound: No space left on device\n")
+    assert done.stderr.startswith("error: cannot write the output\ncause: No space left on device\n")
     assert "Traceback" not in done.stderr

@@ -93,7 +93,7 @@ def test_the_page_shows_target_risk_digest_and_both_lines_of_the_diff() -> None:
 
 def test_a_step_that_cannot_be_undone_or_writes_nothing_says_so() -> None:
     step = PLAN.steps[0]
-    for verb, said in ((Verb.NONE, "people are asked"), (Verb.DELETE, "is deleted")):
+    for verb, said in ((Verb.NONE, "is escalated"), (Verb.DELETE, "is deleted")):
         changed = step.model_copy(update={"verb": verb, "undo": Undo(possible=False, reason="a pod is gone")})
         text = rendered(plan_diff(PLAN.model_copy(update={"steps": [changed]})))
         assert said in text
@@ -186,8 +186,8 @@ def test_a_proposed_rollback_holds_only_the_fields_that_change() -> None:
 
 def test_only_what_writes_is_said_to_be_verified() -> None:
     step = PLAN.steps[0].model_copy(update={"action": ActionName.ESCALATE, "verb": Verb.NONE, "operations": []})
-    assert "Verified over" not in rendered(plan_diff(PLAN.model_copy(update={"steps": [step]})))
-    assert "Verified over 300 s, of which the first 30 s are to settle." in rendered(plan_diff(PLAN))
+    assert "Verification takes" not in rendered(plan_diff(PLAN.model_copy(update={"steps": [step]})))
+    assert "Verification takes 300 s, including 30 s to settle." in rendered(plan_diff(PLAN))
 
 
 class TestInWords:

@@ -68,7 +68,7 @@ def test_a_flood_of_tiny_values_is_refused_before_it_is_built(
     monkeypatch.setattr(yaml, "load_all", lambda *_, **__: pytest.fail("it was built"))
     with pytest.raises(CommandError) as refused:
         read(tmp_path, text)
-    assert refused.value.found == f"it has more than {MAX_VALUES} keys and values"
+    assert refused.value.found == f"the file has more than {MAX_VALUES} keys and values"
     assert "export one Incident only" in refused.value.advice
 
 
@@ -76,19 +76,19 @@ def test_a_flood_of_tiny_values_is_refused_before_it_is_built(
 def test_what_is_nested_too_deep_is_refused(tmp_path: Path, text: str) -> None:
     with pytest.raises(CommandError) as refused:
         read(tmp_path, text)
-    assert refused.value.found == f"it is nested more than {MAX_DEPTH} deep"
+    assert refused.value.found == f"the file is nested more than {MAX_DEPTH} levels deep"
 
 
 @pytest.mark.parametrize(
     ("text", "said"),
     [
         ('{"x": ' + "[" * 200_000, "RecursionError"),
-        ('{"x": ' + "9" * 10_000 + "}", "it is not YAML"),
-        ("x: &a [1]\ny: *a\n", "aliases are not used"),
-        ("x: " + "&a " * 1000, "it is not YAML"),
+        ('{"x": ' + "9" * 10_000 + "}", "invalid YAML"),
+        ("x: &a [1]\ny: *a\n", "aliases are not supported"),
+        ("x: " + "&a " * 1000, "invalid YAML"),
         ("? " * 5000, "deep"),
-        ("x: \x00", "it is not YAML"),
-        ("!!python/object/apply:os.system [ls]\n", "it is not YAML"),
+        ("x: \x00", "invalid YAML"),
+        ("!!python/object/apply:os.system [ls]\n", "invalid YAML"),
     ],
     ids=["deep JSON", "a number of 10,000 digits", "alias", "anchors", "keys of keys", "NUL", "Python object"],
 )

@@ -35,7 +35,8 @@ def test_of_a_file_no_cluster_is_asked(tmp_path: Path, form: str, begins: bytes)
 
 
 @pytest.mark.parametrize(
-    ("content", "said"), [("kind: Pod", "no Incident in it"), ("{", "not YAML"), ("kind: Incident\nstatus: 3", "shape")]
+    ("content", "said"),
+    [("kind: Pod", "contains no Incident"), ("{", "invalid YAML"), ("kind: Incident\nstatus: 3", "schema")],
 )
 def test_what_is_no_incident_is_said(tmp_path: Path, content: str, said: str) -> None:
     saved = tmp_path / "x.yaml"
@@ -82,7 +83,7 @@ async def test_a_month_before_all_records_says_which_there_are() -> None:
 
 @pytest.mark.parametrize(
     ("arguments", "said"),
-    [(["month", "--month", "2026-13"], "it is no month"), (["web", "--team", "x"], "report month"), ([], "NAME")],
+    [(["month", "--month", "2026-13"], "invalid month"), (["web", "--team", "x"], "report month"), ([], "NAME")],
 )
 def test_what_cannot_be_meant_is_refused(arguments: list[str], said: str) -> None:
     ran = Stage().run("report", *arguments)

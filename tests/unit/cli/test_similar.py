@@ -90,7 +90,7 @@ def test_what_is_new_is_not_said_to_be_known(command: str) -> None:
     ran = remembered().run(command, "web-crash")
     assert ran.code == 0
     assert "Seen before" not in ran.out
-    assert ("Nothing like shop/web-crash" in words(ran.out)) == (command == "similar")
+    assert ("No Incidents similar to shop/web-crash" in words(ran.out)) == (command == "similar")
 
 
 def test_one_that_ended_just_now_is_remembered_before_its_record_is_written() -> None:

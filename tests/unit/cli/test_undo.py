@@ -27,7 +27,7 @@ def test_shows_what_it_would_write_asks_and_records_who_asked() -> None:
     ran = stage.run("undo", "web-crash", "--reason", "wanted it", answer="y\n")
     assert ran.code == 0
     assert "Undo Deployment/shop/web: image 1 → 2" in words(ran.out)
-    assert "until a person allows changes again: kubectl annotate deployments web -n shop" in words(ran.out)
+    assert "To re-enable it: kubectl annotate deployments web -n shop" in words(ran.out)
     request = {"planDigest": PLAN.digest, "requester": "jane@example.com", "reason": "wanted it"}
     assert stage.cluster.patches[0][2]["spec"] == {"undo": request}
 
@@ -44,7 +44,7 @@ def test_what_somebody_else_changed_since_is_not_asked_for() -> None:
     web["spec"]["template"]["spec"]["containers"][0]["image"] = "web:3"
     ran = stage.run("undo", "web-crash", "-y")
     assert (ran.code, stage.cluster.patches) == (1, [])
-    assert "image is web:3, web:1 was written" in words(ran.err)
+    assert "image is web:3, but web:1 was written" in words(ran.err)
 
 
 def test_another_digest_is_refused() -> None:
@@ -86,13 +86,13 @@ def after(others: int, **breaker: str) -> Stage:
         (after(0), "", ""),
         (
             after(1),
-            "number 2 of 3 that failed or were taken back within 1 h: one more stops all fixes",
-            "Should the next",
+            "2 of 3 failed or undone fixes within 1 h: one more stops all fixes",
+            "If the next",
         ),
         (
             after(2),
-            "this stops all fixes in namespace shop, until a person closes the circuit breaker",
-            "All fixes stop",
+            "this stops all fixes in namespace shop, until the circuit breaker is reset",
+            "The circuit breaker trips now",
         ),
         (after(2, resetAt="2026-03-01T11:45:00Z"), "", ""),
         (after(2, state="Tripped"), "", ""),
@@ -113,7 +113,7 @@ def test_who_may_not_read_what_failed_lately_is_told_the_rule() -> None:
     stage.cluster.refuse[("get", "configmaps")] = errors.Forbidden("no")
     ran = stage.run("undo", "web-crash", "-y")
     assert ran.code == 0
-    assert "3 fixes that fail or are taken back within 1 h stop all fixes in namespace shop" in words(ran.out)
+    assert "3 failed or undone fixes within 1 h stop all fixes in namespace shop" in words(ran.out)
 
 
 @pytest.mark.parametrize(("found", "told"), [(CheckResult.PASS, True), (None, True), (CheckResult.FAIL, False)])
@@ -124,5 +124,5 @@ def test_that_it_brings_back_what_was_broken_is_said_unless_that_was_not_the_cau
     measured = Verification(attempt_id=did.attempts[0].id, result=found)
     stage = Stage.of(incident(Phase.RESOLVED, execution=did, verification=measured))
     ran = stage.run("undo", "web-crash", answer="n\n")
-    said = "this brings back what was broken at the time: the newest revision exits (CrashAfterRollout, 90%)"
+    said = "this reintroduces the original fault: the newest revision exits (CrashAfterRollout, 90%)"
     assert (said in words(ran.out)) is told

@@ -256,7 +256,7 @@ class TestFromFiles:
         files.change(*path, to=to)
         ran = files.verify()
         assert ran.code == 0
-        assert admitted in words(ran.out).partition("not covered, ")[2]
+        assert admitted in words(ran.out).partition("not covered by ")[2]
 
     def test_a_step_that_was_added_to_what_was_done_is_found(self, files: Files) -> None:
         steps = done().status.execution.attempts[0].steps
@@ -341,14 +341,14 @@ class TestBadFiles:
     @pytest.mark.parametrize(
         ("content", "said"),
         [
-            ("}{", "not YAML"),
+            ("}{", "invalid YAML"),
             ("[" * 1200, "cannot read"),
-            ("a: &x [1]\nb: *x\n", "aliases are not used"),
+            ("a: &x [1]\nb: *x\n", "aliases are not supported"),
             ("kind: Incident\nstatus: 5\n", "status"),
             ("", "0 Incidents"),
             ("- 1\n", "0 Incidents"),
             ("kind: Pod\n", "0 Incidents"),
-            ("!!python/object/apply:os.system [ls]\n", "not YAML"),
+            ("!!python/object/apply:os.system [ls]\n", "invalid YAML"),
         ],
     )
     def test_each_gets_a_clear_error(self, files: Files, content: str, said: str) -> None:
@@ -367,7 +367,7 @@ class TestBadFiles:
         files.incident.symlink_to("/dev/zero")
         ran = files.verify()
         assert ran.code == 1
-        assert "it has more than 4194304 bytes" in words(ran.err)
+        assert "the file has more than 4194304 bytes" in words(ran.err)
 
     def test_a_file_without_agents_says_how_to_export_them(self, files: Files) -> None:
         files.keys.write_text("kind: List\nitems: []\n")
@@ -410,7 +410,7 @@ class TestOnLine:
         ran = stage.run("verify", "web-crash")
         assert ran.code == 4
         assert "cannot list the Agents" in words(ran.err)
-        assert "needs ClusterRole incident-verifier, bound cluster-wide" in words(ran.err)
+        assert "ClusterRole incident-verifier with a ClusterRoleBinding" in words(ran.err)
 
     def test_a_name_or_a_file_is_needed(self) -> None:
         assert Stage().run("verify").code == 2

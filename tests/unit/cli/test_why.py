@@ -25,11 +25,11 @@ def said(text: str, sentence: str) -> str:
 
 def test_each_sentence_has_its_source_and_each_model_its_bill() -> None:
     shown = Stage(FakeCluster(analysed().to_json())).run("show", "web-crash", "--why", columns=200).out
-    assert said(shown, "db does not answer") == "analyser dependencies: DependencyDown, 45% sure"
-    assert said(shown, "no cause is known") == "diagnosis, no analyser found it: Unknown, 45% sure"
+    assert said(shown, "db does not answer") == "analyser dependencies: DependencyDown, 45% confidence"
+    assert said(shown, "no cause is known") == "diagnosis, no analyser found it: Unknown, 45% confidence"
     assert said(shown, "The upstream closes.") == "model-explain (explain/3)"
     assert said(shown, "Summary: Web was down.") == "model-summary (summary/3)"
-    assert said(shown, "It is away.").endswith("DependencyDown, 45%, as the rules find it too")
+    assert said(shown, "It is away.").endswith("DependencyDown, 45%, confirmed by the rules")
     assert "explain/3 model-explain 1000 + 100 0.002000 0.5 s 1 of 2" in " ".join(shown.split())
     assert "explain/3 dropped, cites nothing: Mars!" in shown
 
@@ -55,8 +55,8 @@ def test_why_somebody_took_a_change_back_stands_there_and_on_the_page() -> None:
     done = incident(Phase.ROLLING_BACK, execution=applied())
     asked = done.model_copy(update={"spec": done.spec.model_copy(update={"undo": undo})})
     where = Stage.of(asked)
-    assert said(where.run("show", "web-crash", "--why").out, "Take back what was done: it breaks the invoices") == "ann"
-    assert "asked for by ann: it breaks the invoices" in where.run("show", "web-crash").out
+    assert said(where.run("show", "web-crash", "--why").out, "Undo requested: it breaks the invoices") == "ann"
+    assert "requested by ann: it breaks the invoices" in where.run("show", "web-crash").out
 
 
 def test_an_exported_one_is_checked_again_without_a_cluster(tmp_path: Path) -> None:

@@ -1,1 +1,1 @@
-"""The commands, as Typer sees them. Each imports its work when it runs, so that ``--help`` is quick."""
+"""Typer command definitions. Each imports its implementation lazily to keep ``--help`` fast."""

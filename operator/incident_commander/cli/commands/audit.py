@@ -1,4 +1,4 @@
-"""``incident-commander audit``: the record of what happened, as sinks outside of the cluster keep it."""
+"""``incident-commander audit``: work with the audit log in external sinks."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import OperatorNamespaceOption, Output, OutputOption, command, group
 
-app = group("Verify the record of what happened, and restore Incidents from it.")
+app = group("Verify the audit log or restore Incidents.")
 
 SourceArgument = Annotated[
     str | None,
     typer.Argument(
-        help="A file with events, or the name of a sink in --sinks; default: the only one there.", show_default=False
+        help="An event file, or a sink name from --sinks; default: the only configured sink.", show_default=False
     ),
 ]
 SinksOption = Annotated[
@@ -24,7 +24,7 @@ SinksOption = Annotated[
     typer.Option(
         "--sinks",
         envvar="INCIDENT_COMMANDER_AUDIT_SINKS_FILE",
-        help="YAML with the sinks, as below audit.sinks of the chart.",
+        help="YAML file of sinks, in the format of the chart value audit.sinks.",
         dir_okay=False,
         show_default=False,
     ),
@@ -44,16 +44,14 @@ def verify(
     sinks: SinksOption = None,
     with_cluster: Annotated[
         bool,
-        typer.Option(
-            "--with-cluster", help="Compare with the Incidents that there are, so that a cut end is found, too."
-        ),
+        typer.Option("--with-cluster", help="Compare with the cluster's Incidents, to also detect a truncated log."),
     ] = False,
     output: OutputOption = Output.TABLE,
 ) -> Work:
-    """Name each event that is missing, was changed or was moved.
+    """Detect missing, modified or reordered events.
 
-    An event has the digest of the one before. The last one of an Incident is named by nobody but the cluster. Exits
-    with 1 where something is wrong.
+    Each event holds the digest of the previous one. Only the cluster records which event is an Incident's last. Exits
+    with 1 if verification fails.
     """
     from incident_commander.cli.work import audit
     from incident_commander.cli.work.session import session_of
@@ -72,16 +70,17 @@ def verify(
 def restore(
     source: SourceArgument = None,
     sinks: SinksOption = None,
-    days: Annotated[int, typer.Option(help="Those that ended within so many days; 0: all.", min=0)] = 30,
-    count: Annotated[int, typer.Option(help="At most so many, the newest.", min=1)] = 2000,
+    days: Annotated[
+        int, typer.Option(help="Restore Incidents that finished in the last N days; 0 for all.", min=0)
+    ] = 30,
+    count: Annotated[int, typer.Option(help="Maximum number of Incidents, newest first.", min=1)] = 2000,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Show what would be restored, and write nothing.")] = False,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Make ended Incidents again after a cluster was lost.
+    """Restore finished Incidents from the audit log.
 
-    They are history: nobody acts on them, and nobody is told of them again. `kubectl incident show`, `report` and
-    `verify` know them as before, and `similar` finds them. One whose events do not fit together is left out. Can be
-    repeated.
+    Use this after losing a cluster. Restored Incidents trigger no actions or notifications, but work with `show`,
+    `report`, `verify` and `similar`. Incidents with inconsistent events are skipped. Safe to repeat.
     """
     from incident_commander.cli.work import audit_restore
 

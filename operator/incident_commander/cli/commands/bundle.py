@@ -18,7 +18,7 @@ app = group()
     "kubectl incident bundle kubepodcrashlooping-5f2c81a90d -n shop",
     "incident-commander bundle -n shop -n db -o ./shop-outage",
     "incident-commander diagnose bundle ./shop-outage",
-    "mkdir -p outage/objects outage/logs/shop/web-1     # from here on: one by hand",
+    "mkdir -p outage/objects outage/logs/shop/web-1     # or build one manually",
     "kubectl get all,events,pvc -n shop -o yaml > outage/objects/all.yaml",
     "kubectl logs web-1 -c web -n shop > outage/logs/shop/web-1/web.log",
     "incident-commander diagnose bundle ./outage",
@@ -28,26 +28,27 @@ def bundle(
     ctx: typer.Context,
     name: Annotated[
         str | None,
-        typer.Argument(help="An Incident of the first namespace; default: the whole namespace.", show_default=False),
+        typer.Argument(help="An Incident in the first namespace; default: the whole namespace.", show_default=False),
     ] = None,
     namespace: NamespacesOption = None,
     output: Annotated[
         Path | None,
-        typer.Option("--output", "-o", metavar="DIR", help="A new folder; default: by name and time."),
+        typer.Option("--output", "-o", metavar="DIR", help="Directory to create; default: NAME-TIMESTAMP."),
     ] = None,
     prometheus_url: PrometheusOption = None,
     alertmanager_url: AlertmanagerOption = None,
 ) -> Work:
-    """Write what the tools answer now into a folder.
+    """Capture evidence for offline diagnosis.
 
-    Objects, logs, series and alerts of a namespace or several, as `diagnose bundle DIR` reads them without a cluster.
-    Of Secrets only names and keys are written. Passwords, tokens, keys, cookies and e-mail addresses in logs,
-    variables, arguments, ConfigMaps and annotations are replaced; equal ones stay recognizable as equal. Read
-    it before you pass it on: no rule finds every secret. What could not be read is listed in bundle.json.
-    The folder appears when it is complete, and nothing is ever overwritten.
+    Writes the objects, logs, metrics and alerts of one or more namespaces to a directory for `diagnose bundle DIR`.
+    Unreadable data is listed in bundle.json. The directory is created atomically and never overwritten.
 
-    A bundle can be made by hand as well: objects/ takes what `kubectl get -o yaml` prints, under any name, and
-    logs/NAMESPACE/POD/CONTAINER.log a log. Each part may be missing; docs/bundles.md lists them all.
+    Secrets are reduced to names and keys. Passwords, tokens, keys, cookies and e-mail addresses are redacted from logs,
+    environment variables, arguments, ConfigMaps and annotations; equal values get the same placeholder. Redaction can
+    miss secrets, so review the bundle before sharing it.
+
+    To build a bundle manually, put `kubectl get -o yaml` output in objects/ and logs in
+    logs/NAMESPACE/POD/CONTAINER.log. All parts are optional; see docs/bundles.md.
     """
     from incident_commander.cli.work import bundle
     from incident_commander.cli.work.gather import Addresses

@@ -1,4 +1,4 @@
-"""Commands that write, each under the name of the person who calls: trigger, approve, claim, breaker, and others."""
+"""Commands that write as the calling user, such as trigger, approve, claim and breaker."""
 
 from __future__ import annotations
 
@@ -25,7 +25,9 @@ from incident_commander.cli.options import (
 
 RoleName = Literal["detection", "diagnosis", "prediction", "resolution", "communication", "verification"]
 
-breaker = group("Show or reset the circuit breakers, which stop fixes in a namespace or the whole cluster.")
+breaker = group(
+    "Show or reset the circuit breakers. A tripped breaker stops fixes in a namespace or the whole cluster."
+)
 
 
 app = group()
@@ -40,14 +42,16 @@ app = group()
 def trigger(
     target: Annotated[str, typer.Argument(help="KIND/NAME, with kubectl's short names: deploy/web, node/n1.")],
     reason: ReasonOption = "",
-    severity: Annotated[Literal["Critical", "Warning", "Info"], typer.Option(help="How bad it is.")] = "Warning",
+    severity: Annotated[
+        Literal["Critical", "Warning", "Info"], typer.Option(help="Severity of the Incident.")
+    ] = "Warning",
     namespace: NamespaceOption = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Open an Incident by hand.
+    """Open an Incident manually.
 
-    As if an alert had fired for the target. When an Incident is open for it already, that one is named instead, and
-    the answer is exit code 1.
+    It is handled as if an alert had fired for the target. If the target already has an open Incident, prints its name
+    and exits with 1.
     """
     from incident_commander.api.statement import Severity
     from incident_commander.cli.work import trigger
@@ -73,10 +77,10 @@ def approve(
     context: ContextOption = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> None:
-    """Approve the plan that waits.
+    """Approve the pending plan.
 
-    Shows it, verifies its certificate, asks, and records your user name.
-    The approval is bound to the digest of the plan: another plan is never approved by it.
+    Shows the plan, verifies its certificate, asks for confirmation and records your user name. The approval applies
+    only to this plan's digest.
     """
     from incident_commander.cli.work.decide import Verdict, decide
     from incident_commander.cli.work.session import carry_out
@@ -99,9 +103,9 @@ def reject(
     yes: YesOption = False,
     namespace: NamespaceOption = None,
 ) -> Work:
-    """Reject the plan that waits.
+    """Reject the pending plan.
 
-    Shows it, asks, and records your user name. Nothing is changed by it.
+    Shows the plan, asks for confirmation and records your user name. The workload is not changed.
     """
     from incident_commander.cli.work.decide import Verdict, decide
 
@@ -120,10 +124,10 @@ def undo(
     namespace: NamespaceOption = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Take the last change back.
+    """Undo an Incident's last change.
 
-    Shows what that writes and what follows from it, asks, and records your user name.
-    The executor undoes it from the pre-image, unless the object was changed by somebody else since.
+    Shows the undo and its consequences, asks for confirmation and records your user name. The executor restores the
+    previous values, unless another client has since changed the object.
     """
     from incident_commander.cli.work import undo
 
@@ -138,13 +142,15 @@ def undo(
 @on_cluster
 def claim(
     name: NameArgument,
-    release: Annotated[bool, typer.Option("--release", help="Hand it back to the operator.")] = False,
+    release: Annotated[
+        bool, typer.Option("--release", help="Release the claim, so that the operator can act.")
+    ] = False,
     yes: YesOption = False,
     namespace: NamespaceOption = None,
 ) -> Work:
-    """Take an Incident over, or hand it back.
+    """Claim an Incident to handle it manually.
 
-    While you have it the operator diagnoses, proposes and watches, and changes nothing.
+    While it is claimed, the operator diagnoses, proposes fixes and monitors, but changes nothing.
     """
     from incident_commander.cli.work import claim
 
@@ -159,12 +165,12 @@ def claim(
 @on_cluster
 def snooze(
     name: NameArgument,
-    length: Annotated[str, typer.Option("--for", help="How long: 30m, 2h, 1d; 0 ends it.")] = "1h",
+    length: Annotated[str, typer.Option("--for", help="Duration, such as 30m, 2h or 1d; 0 cancels the snooze.")] = "1h",
     namespace: NamespaceOption = None,
 ) -> Work:
-    """Let reminders and steps of escalation wait.
+    """Pause reminders and escalation.
 
-    Nothing else does: the operator goes on as before.
+    Diagnosis and remediation continue.
     """
     from incident_commander.cli.work import claim
 
@@ -174,7 +180,7 @@ def snooze(
 @command(breaker, "kubectl incident breaker status", name="status")
 @on_cluster
 def breaker_status(operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE) -> Work:
-    """Say whether it is tripped, and why."""
+    """Show which circuit breakers are tripped, and why."""
     from incident_commander.cli.work import breaker
 
     return lambda desk: breaker.status(desk, operator_namespace)
@@ -195,7 +201,7 @@ def breaker_reset(
         str | None, typer.Option("--namespace", "-n", help="Reset this namespace's breaker; default: the cluster's.")
     ] = None,
 ) -> Work:
-    """Close it, so that plans are carried out."""
+    """Reset a circuit breaker to resume fixes."""
     from incident_commander.cli.work import breaker
 
     return lambda desk: breaker.reset(desk, operator_namespace, reason=reason, yes=yes, scope=namespace)
@@ -210,14 +216,14 @@ def keygen(
     ctx: typer.Context,
     role: Annotated[RoleName, typer.Argument(help="Role of the agent.")],
     name: Annotated[str | None, typer.Option(help="Name of the Agent; default: its role.")] = None,
-    days: Annotated[int, typer.Option(help="How long the key counts.", min=1, max=3650)] = 365,
+    days: Annotated[int, typer.Option(help="Validity of the key, in days.", min=1, max=3650)] = 365,
     out: Annotated[
-        Path, typer.Option(help="Folder for the private key.", exists=True, file_okay=False, writable=True)
+        Path, typer.Option(help="Directory for the private key.", exists=True, file_okay=False, writable=True)
     ] = Path(),
 ) -> None:
-    """Make a signing key for an agent.
+    """Generate a signing key for an agent.
 
-    The private half is written to NAME.pem, the Agent resource to standard output.
+    Writes the private key to NAME.pem and the Agent resource to standard output.
     """
     from incident_commander.api.role import Role
     from incident_commander.cli.work import keygen
@@ -228,4 +234,4 @@ def keygen(
     try:
         keygen.keygen(Role(role), name or role, days=days, directory=out, now=session.now())
     except IncidentCommanderError as error:
-        raise typer.Exit(fail(error, "make a key", session.program)) from None
+        raise typer.Exit(fail(error, "generate a key", session.program)) from None

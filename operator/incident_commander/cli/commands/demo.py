@@ -1,4 +1,4 @@
-"""``incident-commander demo``: two incidents from alert to end, on a cluster that lives in memory."""
+"""``incident-commander demo``: two complete incidents on an in-memory cluster."""
 
 from __future__ import annotations
 
@@ -33,76 +33,75 @@ from incident_rehearsal.scenarios.rollouts import BAD_IMAGE, CRASHING_RELEASE, U
 from incident_rehearsal.scenarios.scenario import Scenario
 from incident_rehearsal.world import ADMIN
 
-_WIDTH = 80
-"""Where there is no terminal, so that a seed prints the same bytes everywhere."""
-_NARROWEST, _WIDEST = 60, 120
-_MENDED = (CRASHING_RELEASE, BAD_IMAGE, LIMIT_TOO_LOW)
-_SEEDS = 10_000
+_DEFAULT_WIDTH = 80
+"""The width without a terminal. It is fixed so that a seed gives identical output everywhere."""
+_MIN_WIDTH, _MAX_WIDTH = 60, 120
+_FIXABLE_SCENARIOS = (CRASHING_RELEASE, BAD_IMAGE, LIMIT_TOO_LOW)
+_SEED_COUNT = 10_000
 _FORMATS = {".md": Format.MARKDOWN, ".pdf": Format.PDF}
 
 
 def demo(seed: int | None = None, report: Path | None = None) -> ExitCode:
-    """Two incidents, from alert to verified fix, and to an undone one; a new seed when none is given.
+    """Run one incident whose fix is verified and one whose fix is undone.
 
-    ``report``: where the report about the second one is written.
-
-    The same coordinator, executor and six agents as on a real cluster; only the cluster is simulated.
+    Only the cluster is simulated. ``seed`` defaults to a random one. ``report`` is the file for the second incident's
+    report.
     """
-    chosen = secrets.randbelow(_SEEDS) if seed is None else seed
+    chosen = secrets.randbelow(_SEED_COUNT) if seed is None else seed
     console = Console(width=width(sys.stdout), highlight=False)
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.CRITICAL))
     last = show(console, chosen)
     if report is None:
         return ExitCode.DONE
     try:
-        Written(_FORMATS.get(report.suffix.lower(), Format.HTML), report).write(asyncio.run(_reported(last)))
+        Written(_FORMATS.get(report.suffix.lower(), Format.HTML), report).write(asyncio.run(_build_report(last)))
     except IncidentCommanderError as error:
         return fail(error, f"write {report}", "incident-commander")
-    console.print(Text(f"The report about the second one: {report}", style="dim"), soft_wrap=True)
+    console.print(Text(f"Report on the second incident: {report}", style="dim"), soft_wrap=True)
     return ExitCode.DONE
 
 
-async def _reported(recording: Recording) -> Document:
-    """As ``kubectl incident report`` makes it."""
+async def _build_report(recording: Recording) -> Document:
+    """Build the same report as ``kubectl incident report``."""
     world = recording.system.world
     cluster, now = world.cluster(ADMIN), world.clock.now()
-    around = await surroundings(
+    context = await surroundings(
         recording.last,
         now=now,
         metrics=world.metrics(ADMIN),
         history=Memory(cluster, world.clock.now, OPERATOR_NAMESPACE),
         cluster=cluster,
     )
-    return incident_report(recording.last, around, now)
+    return incident_report(recording.last, context, now)
 
 
 def width(out: TextIO) -> int:
-    """Columns to print: the terminal's, within what reads well; 80 where there is none."""
+    """Return the terminal's width, clamped to a readable range, or 80 without a terminal."""
     if not out.isatty():
-        return _WIDTH
-    return min(max(shutil.get_terminal_size((_WIDTH, 24)).columns, _NARROWEST), _WIDEST)
+        return _DEFAULT_WIDTH
+    return min(max(shutil.get_terminal_size((_DEFAULT_WIDTH, 24)).columns, _MIN_WIDTH), _MAX_WIDTH)
 
 
 def show(console: Console, seed: int) -> Recording:
-    """Print the whole demo of a seed; answers the second incident."""
-    console.print(Text(f"Incident Commander: a rehearsal, seed {seed}", style="bold"))
+    """Print the demo and return the recording of the second incident."""
+    console.print(Text(f"Incident Commander demo, seed {seed}", style="bold"))
     console.print(
-        "The cluster is simulated. Gateway, coordinator, executor and agents are the real ones, each with an identity "
-        "of its own. All times are the cluster's.\n"
+        "The cluster and its clock are simulated. The gateway, coordinator, executor and agents run the production "
+        "code, each with its own identity.\n"
     )
-    first = random.Random(seed).choice(_MENDED)
+    first = random.Random(seed).choice(_FIXABLE_SCENARIOS)
     for number, scenario in enumerate((first, UNHELPFUL_FIX), 1):
         console.print(Rule(Text(f" {number} of 2: {scenario.title} ", style="bold"), align="left", style="dim"))
         console.print()
         recording = asyncio.run(record(scenario, seed * 10 + number))
-        _tell(console, recording, scenario)
-    console.print(Text(f"Again, exactly: incident-commander demo --seed {seed}", style="dim"))
+        _print_recording(console, recording, scenario)
+    console.print(Text(f"To repeat this run: incident-commander demo --seed {seed}", style="dim"))
     return recording
 
 
-def _tell(console: Console, recording: Recording, scenario: Scenario) -> None:
+def _print_recording(console: Console, recording: Recording, scenario: Scenario) -> None:
     for section in sections(recording):
         console.print(section.render())
     console.print()
     if not recording.ended:
-        console.print(Text(f"{scenario.name} did not come to an end", style="bold red"))
+        console.print(Text(f"{scenario.name} did not finish", style="bold red"))

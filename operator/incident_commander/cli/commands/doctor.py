@@ -28,33 +28,34 @@ app = group()
 )
 def examine_cluster(
     ctx: typer.Context,
-    namespace: Annotated[str, typer.Option("--namespace", "-n", help="Of the operator.")] = OPERATOR_NAMESPACE,
+    namespace: Annotated[
+        str, typer.Option("--namespace", "-n", help="Namespace of the operator.")
+    ] = OPERATOR_NAMESPACE,
     gateway_url: Annotated[
-        str, typer.Option(help="Default: the Service gateway in the namespace.", show_default=False)
+        str, typer.Option(help="Gateway URL; default: the gateway Service.", show_default=False)
     ] = "",
     prometheus_url: Annotated[
-        str | None, typer.Option(help="Default: what the operator's Deployments have.", show_default=False)
+        str | None, typer.Option(help="Prometheus URL; default: the one the operator uses.", show_default=False)
     ] = None,
     alertmanager_url: Annotated[
-        str | None, typer.Option(help="Default: the one that Prometheus sends to.", show_default=False)
+        str | None, typer.Option(help="Alertmanager URL; default: discovered from Prometheus.", show_default=False)
     ] = None,
     token_file: Annotated[
-        Path | None, typer.Option(help="The token that Alertmanager sends.", exists=True, dir_okay=False)
+        Path | None, typer.Option(help="File with the token that Alertmanager sends.", exists=True, dir_okay=False)
     ] = None,
     output: PageOutputOption = PageOutput.TABLE,
     kubeconfig: KubeconfigOption = None,
     context: ContextOption = None,
 ) -> None:
-    """Check a cluster, before and after installing.
+    """Check a cluster before or after installation.
 
-    Versions, CRDs, rights of every identity, admission policies, heartbeats, keys, clock, the gateway and its
-    token, Prometheus, kube-state-metrics, Alertmanager's route, and language models. Each line says what to do
-    about it. It reads only. Exits with 0 when nothing failed and nothing was hidden from it, else with 1.
+    Checks versions, CRDs, RBAC, admission policies, heartbeats, keys, clock skew, the gateway and its token,
+    Prometheus, kube-state-metrics, the Alertmanager route and language models, and suggests a fix for each problem.
+    Read-only. Exits with 1 if any check is FAIL or UNKNOWN.
 
-    In-cluster addresses (http://prometheus.monitoring.svc:9090) work from a workstation too: what does not
-    resolve is asked through the API server. Of a Prometheus that cannot be asked from here it tells what the
-    operator's own queries met with. It logs in as the operator does, or as INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE,
-    _CA_FILE, _HEADERS and _HEADERS_FILE say here.
+    In-cluster URLs (http://prometheus.monitoring.svc:9090) also work from a workstation, through the API server proxy.
+    If Prometheus is unreachable, doctor reports whether the operator's queries succeed. It uses the operator's
+    Prometheus credentials unless you set INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE, _CA_FILE, _HEADERS or _HEADERS_FILE.
     """
     from incident_commander.cli.doctor.asking import Wanted
     from incident_commander.cli.doctor.login import own_access
@@ -65,5 +66,5 @@ def examine_cluster(
         token = token_file.read_text().strip() if token_file is not None else None
     except (OSError, UnicodeDecodeError) as error:
         raise typer.BadParameter(f"{token_file} cannot be read: {error}", param_hint="--token-file") from None
-    wanted = Wanted(namespace, gateway_url, prometheus_url, alertmanager_url, token, own_access())
-    raise typer.Exit(examine_with(wanted, kubeconfig, context, output, session_of(ctx)))
+    options = Wanted(namespace, gateway_url, prometheus_url, alertmanager_url, token, own_access())
+    raise typer.Exit(examine_with(options, kubeconfig, context, output, session_of(ctx)))

@@ -1,4 +1,4 @@
-"""Commands that look: list, show, timeline, verify. Work is imported when it is done, so that help is quick."""
+"""Read-only Incident commands, such as list, show, timeline and verify."""
 
 from __future__ import annotations
 
@@ -59,21 +59,24 @@ def show(
     namespace: NamespaceOption = None,
     store: StoreOption = None,
     output: PageOutputOption = PageOutput.TABLE,
-    why: Annotated[bool, typer.Option("--why", help="Tell who says what: rules, language models, people.")] = False,
+    why: Annotated[bool, typer.Option("--why", help="Show the source of each statement: rule, model or user.")] = False,
     file: Annotated[
         Path | None,
         typer.Option(
-            "--file", "-f", help="With --why: an exported Incident. No cluster is asked.", exists=True, dir_okay=False
+            "--file",
+            "-f",
+            help="With --why: read an exported Incident instead of the cluster.",
+            exists=True,
+            dir_okay=False,
         ),
     ] = None,
 ) -> Work:
-    """Show one Incident on one page.
+    """Show an Incident's cause, fix and next step.
 
-    How it stands, the cause, what is done about it, and what you can do. -o wide also shows the evidence, every field
-    that changes, each vote, how it was verified, and the timeline.
+    -o wide adds the evidence, the full diff, votes, rejected Runbooks, verification results and the timeline.
 
-    --why tells of each sentence which rules, language model or person it comes from, what it rests on, and of language
-    models what they cost and what of their answers was dropped. From a file, their recorded answers are checked again.
+    --why shows the rule, language model or user behind each statement, with its evidence. For language models it also
+    shows the cost and any discarded output. With --file, their recorded responses are validated again.
     """
     from incident_commander.cli.work import show
     from incident_commander.cli.work.session import session_of
@@ -100,10 +103,10 @@ def similar(
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
     output: OutputOption = Output.TABLE,
 ) -> Work:
-    """Tell which past Incidents are like one, what helped then, and what did not.
+    """List similar past Incidents and their fixes.
 
-    Of all namespaces, for up to a year, whether or not they still exist, and those that `memory import` brought. The
-    most alike come first.
+    Searches up to a year of records in all namespaces, including deleted Incidents and those from `memory import`. The
+    closest matches come first.
     """
     from incident_commander.cli.work import memory, similar
 
@@ -117,10 +120,10 @@ def similar(
 )
 @on_cluster
 def proposal(name: NameArgument, namespace: NamespaceOption = None) -> Work:
-    """Print what to change in git, as patches of a kustomization.
+    """Print a proposed fix as Kustomize patches.
 
-    For a target that Argo CD, Flux or another controller keeps: nothing was written to it. The reason stands above each
-    patch. Elsewhere than with kustomize, make the same change by hand: path and value are what counts.
+    The operator does not modify targets managed by Argo CD, Flux or another controller; commit these patches instead. A
+    comment gives the reason. Without Kustomize, set the same paths and values in your manifests.
     """
     from incident_commander.cli.work import show
 
@@ -130,9 +133,9 @@ def proposal(name: NameArgument, namespace: NamespaceOption = None) -> Work:
 @command(app, "kubectl incident timeline kubepodcrashlooping-5f2c81a90d -n shop")
 @on_cluster
 def timeline(name: NameArgument, namespace: NamespaceOption = None, output: OutputOption = Output.TABLE) -> Work:
-    """Tell what happened, in order.
+    """Show an Incident's timeline.
 
-    When (UTC), how long after the start, who, what.
+    Each entry has the time (UTC), the time since the start, the actor and the event.
     """
     from incident_commander.cli.work import show
 
@@ -158,10 +161,11 @@ def changes(
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
     output: OutputOption = Output.TABLE,
 ) -> Work:
-    """Tell what was changed, by whom, and what it was before.
+    """List recent changes to cluster objects.
 
-    Workloads, ConfigMaps, Services, rules of scaling, traffic and access, nodes: what the agents detection and
-    verification remember. Objects of no namespace are always among them.
+    Shows the client and the previous values, from the change journal of the detection and verification agents. Covers
+    workloads, ConfigMaps, Services, nodes, and scaling, traffic and access rules. Cluster-scoped objects are always
+    included.
     """
     from incident_commander.cli.work import changes
 
@@ -181,12 +185,12 @@ def verify(
     name: Annotated[
         str | None,
         typer.Argument(
-            help="Name of the Incident; with --file also NAMESPACE/NAME, or none for all.", show_default=False
+            help="Name of the Incident. With --file, also NAMESPACE/NAME; omit it to verify all.", show_default=False
         ),
     ] = None,
     file: Annotated[
         Path | None,
-        typer.Option("--file", "-f", help="Exported Incidents: no cluster is asked.", exists=True, dir_okay=False),
+        typer.Option("--file", "-f", help="Verify exported Incidents offline.", exists=True, dir_okay=False),
     ] = None,
     keys: Annotated[
         Path | None,
@@ -194,17 +198,18 @@ def verify(
     ] = None,
     policy: Annotated[
         Path | None,
-        typer.Option(help="With --file: the exported RemediationPolicy, for its rules.", exists=True, dir_okay=False),
+        typer.Option(
+            help="With --file: exported RemediationPolicy with the quorum rules.", exists=True, dir_okay=False
+        ),
     ] = None,
     namespace: NamespaceOption = None,
     output: OutputOption = Output.TABLE,
 ) -> Work:
-    """Prove that a quorum signed for what was done.
+    """Verify that a quorum signed an Incident's plan.
 
-    Recomputes the digest of the plan, membership, quorum, and every signature, as of when the plan was
-    certified. Exits with 0 when all of it holds, and with 1 when anything does not: the first false claim
-    is named. Without a cluster it needs the exported Incidents and the public keys, and nothing else; of several
-    Incidents each gets a line.
+    Checks the plan digest, membership, quorum and every signature as of the time of certification. Exits with 1 and
+    reports the first failed check if any fails. Offline verification needs only the exported Incidents and public keys,
+    and prints one line per Incident if there are several.
     """
     from incident_commander.cli.work import verify
     from incident_commander.cli.work.session import session_of
@@ -217,6 +222,6 @@ def verify(
         program = session_of(ctx).program
         raise typer.Exit(verify.verify_files(file, keys, policy, name, namespace, output, program))
     if name is None or keys is not None or policy is not None:
-        raise typer.BadParameter("give the NAME of an Incident, or --file and --keys", param_hint="NAME")
-    wanted = name
-    return lambda desk: verify.verify_on_line(desk, wanted, output)
+        raise typer.BadParameter("specify an Incident NAME, or --file and --keys", param_hint="NAME")
+    incident_name = name
+    return lambda desk: verify.verify_on_line(desk, incident_name, output)

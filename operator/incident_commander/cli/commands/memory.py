@@ -1,4 +1,4 @@
-"""``memory``: what is remembered of past Incidents, beside those of this cluster."""
+"""``memory``: manage the history of past and imported incidents."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from incident_commander.cli.options import (
     group,
 )
 
-app = group("What is remembered of past Incidents: bring post-mortems, take it along, delete it.")
+app = group("Import, export or delete incident history.")
 
-_kept = partial(on_cluster, unless="store")
-"""What is in a file of one's own is there without a cluster."""
+_on_cluster_or_store = partial(on_cluster, unless="store")
+"""Like ``on_cluster``, but needs no cluster when --store is set."""
 OfNamespace = Annotated[
-    str | None, typer.Option("--namespace", "-n", help="Only what is about this namespace.", show_default=False)
+    str | None, typer.Option("--namespace", "-n", help="Only incidents in this namespace.", show_default=False)
 ]
 
 
@@ -35,21 +35,17 @@ OfNamespace = Annotated[
     "incident-commander memory export --context other | incident-commander memory import -",
     name="import",
 )
-@_kept
+@_on_cluster_or_store
 def import_(
-    files: Annotated[
-        list[str], typer.Argument(metavar="FILE...", help="Files, or folders of them; - is standard input.")
-    ],
-    about: Annotated[
-        str, typer.Option("--namespace", "-n", help="What the entries are about that do not say it.")
-    ] = "",
+    files: Annotated[list[str], typer.Argument(metavar="FILE...", help="Files or directories; - for standard input.")],
+    about: Annotated[str, typer.Option("--namespace", "-n", help="Namespace for entries that specify none.")] = "",
     store: StoreOption = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Remember incidents from elsewhere, for everybody who asks this cluster.
+    """Import past incidents and post-mortems.
 
-    Post-mortems in Markdown; incidents as the APIs of PagerDuty and incident.io answer them; what `memory export`
-    wrote. What was imported before is replaced. An entry that cannot be read is named, and costs no other.
+    Accepts Markdown post-mortems, PagerDuty and incident.io API responses, and `memory export` output. Imports are
+    shared by all users of the cluster. Importing an entry again replaces it. Invalid entries are reported and skipped.
     """
     from incident_commander.cli.work import memory
 
@@ -61,13 +57,13 @@ def import_(
     "incident-commander memory export > memory.jsonl",
     "incident-commander memory export -n shop > shop.jsonl",
 )
-@_kept
+@_on_cluster_or_store
 def export(
     about: OfNamespace = None,
     store: StoreOption = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Print all that is remembered, one incident a line (JSON), to be imported elsewhere."""
+    """Export the incident history as JSON Lines."""
     from incident_commander.cli.work import memory
 
     return lambda desk: memory.export(desk, about, memory.Place(operator_namespace, store))
@@ -79,43 +75,46 @@ def export(
     "incident-commander memory delete -n shop",
     "incident-commander memory delete --older-than 180d --yes",
 )
-@_kept
+@_on_cluster_or_store
 def delete(
     name: Annotated[
         str | None,
-        typer.Argument(help="A single one, by its name or title, as `similar` tells them.", show_default=False),
+        typer.Argument(help="Name or title of one incident, as shown by `similar`.", show_default=False),
     ] = None,
     about: OfNamespace = None,
     older_than: Annotated[
-        str | None, typer.Option(help="Only what began longer ago: 12h, 180d.", show_default=False)
+        str | None, typer.Option(help="Only incidents older than this, such as 12h or 180d.", show_default=False)
     ] = None,
     yes: YesOption = False,
     store: StoreOption = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Forget for good: a single one, or by namespace and age.
+    """Permanently delete incident history.
 
-    Records of ended Incidents too, so that reports about months no longer count them. The Incidents themselves stay.
+    Select by name, or by namespace and age. Deleted records no longer appear in monthly reports. Incident resources are
+    not deleted.
     """
     from incident_commander.cli.work import memory
 
     if name is None and about is None and older_than is None:
-        raise typer.BadParameter("say what: a NAME, -n NAMESPACE, --older-than 180d, or both", param_hint="--namespace")
+        raise typer.BadParameter(
+            "specify at least one of NAME, -n NAMESPACE and --older-than 180d", param_hint="--namespace"
+        )
     return lambda desk: memory.delete(
         desk, memory.Chosen(about, older_than, name), yes, memory.Place(operator_namespace, store)
     )
 
 
 @command(app, "incident-commander memory stats", "incident-commander memory stats -o json")
-@_kept
+@_on_cluster_or_store
 def stats(
     store: StoreOption = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
     output: OutputOption = Output.TABLE,
 ) -> Work:
-    """Tell how much is remembered, and how often each Runbook and each agent was right.
+    """Show history size, and Runbook and agent accuracy.
 
-    Counted from the records of a year. The interval is Wilson's: with 95 % certainty the true share lies in it.
+    Based on one year of records, with 95% Wilson confidence intervals.
     """
     from incident_commander.cli.work import memory
 

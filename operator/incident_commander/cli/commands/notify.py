@@ -1,4 +1,4 @@
-"""``incident-commander notify``: who would be told what, and whether a destination takes a message."""
+"""``incident-commander notify``: preview notification routing and test destinations."""
 
 from __future__ import annotations
 
@@ -29,23 +29,27 @@ def notify(
     name: Annotated[
         str | None, typer.Argument(help="Name of the Incident, with --dry-run.", show_default=False)
     ] = None,
-    dry_run: Annotated[bool, typer.Option("--dry-run", help="Show who would be told what, and when.")] = False,
+    dry_run: Annotated[
+        bool, typer.Option("--dry-run", help="Show which destinations would be notified, and when.")
+    ] = False,
     sample: Annotated[
         Sample | None,
         typer.Option(
-            help="Of a made-up Incident instead, to which this happens. With --test: send the message that people "
-            "would get, with its buttons; they decide nothing."
+            help=(
+                "Use a sample Incident with this event. With --test, sends a realistic message whose buttons have "
+                "no effect."
+            )
         ),
     ] = None,
     severity: Annotated[
-        Literal["Critical", "Warning", "Info"], typer.Option(help="Of the made-up Incident.")
+        Literal["Critical", "Warning", "Info"], typer.Option(help="Severity of the sample Incident.")
     ] = "Warning",
     file: Annotated[
         Path | None,
         typer.Option(
             "--file",
             "-f",
-            help="NotificationPolicies that count as if they were applied, with --dry-run.",
+            help="With --dry-run: NotificationPolicies to treat as applied.",
             exists=True,
             dir_okay=False,
         ),
@@ -53,18 +57,20 @@ def notify(
     test: Annotated[
         str | None,
         typer.Option(
-            help="Send one message, marked as a test, to this destination. It must run in the coordinator's pod, which "
-            "has the addresses and tokens.",
+            help=(
+                "Send a test message to this destination. Run it in the coordinator's pod, which has the URLs and "
+                "tokens."
+            ),
             metavar="DESTINATION",
         ),
     ] = None,
     namespace: NamespaceOption = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Try out who is told what.
+    """Preview notification routing or send a test.
 
-    --dry-run takes the latest thing that happened to the Incident, as if it happened now and nobody answered. It sends
-    nothing. Exits with 7 where a NotificationPolicy is wrong, for example names a destination that does not exist.
+    --dry-run routes the Incident's latest event as if it happened now and was never acknowledged. It sends nothing, and
+    exits with 7 if a NotificationPolicy is invalid, for example if it names an unknown destination.
     """
     from incident_commander.api.notification_policy import NotificationEvent
     from incident_commander.api.statement import Severity
@@ -75,4 +81,4 @@ def notify(
         return lambda desk: notify.test(desk, test, event, Severity(severity))
     if dry_run and test is None and (name is None) != (sample is None):
         return lambda desk: notify.dry_run(desk, name, event, Severity(severity), operator_namespace, file)
-    raise typer.BadParameter("give --dry-run with the name of an Incident or --sample EVENT, or --test DESTINATION")
+    raise typer.BadParameter("specify --dry-run with an Incident name or --sample EVENT, or --test DESTINATION")

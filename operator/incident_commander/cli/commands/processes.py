@@ -1,4 +1,4 @@
-"""Commands that run the operator's processes. Heavy imports happen inside: other commands stay quick."""
+"""Commands that run the operator's processes. Slow imports are deferred to keep other commands fast."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Parts:
-    """What a process is made of. ``settings`` are of the command alone; what is None there counts for nothing."""
+    """The components of a process. ``settings`` are command-specific overrides; None values are ignored."""
 
     add: Callable[[Process], None]
     settings: Mapping[str, Any] = field(default_factory=dict)
@@ -33,21 +33,22 @@ class Parts:
 
 
 def run(
-    all_: Annotated[bool, typer.Option("--all", help="Coordinator, executor, gateway and six agents.")] = False,
+    all_: Annotated[bool, typer.Option("--all", help="Run the coordinator, executor, gateway and six agents.")] = False,
     impersonate: Annotated[
         bool,
-        typer.Option(
-            help="Let each component act as its own ServiceAccount; your user must be allowed to impersonate."
-        ),
+        typer.Option(help="Run each component as its own ServiceAccount. Requires the impersonate permission."),
     ] = True,
     keys_dir: Annotated[
-        Path | None, typer.Option(help="Folder with <agent>.pem for each agent [INCIDENT_COMMANDER_KEYS_DIR].")
+        Path | None, typer.Option(help="Directory with <agent>.pem for each agent [INCIDENT_COMMANDER_KEYS_DIR].")
     ] = None,
 ) -> Parts:
-    """Run everything in this one process, for development: one fault domain, separate identities."""
+    """Run all components in one development process.
+
+    They keep separate identities but share one fault domain.
+    """
     if not all_:
         raise typer.BadParameter(
-            "says nothing to run; add --all, or start one process: coordinator, executor, gateway, agent ROLE"
+            "nothing to run; add --all, or start one process: coordinator, executor, gateway, agent ROLE"
         )
     from incident_commander.runtime.components import add_everything
 
@@ -55,32 +56,35 @@ def run(
 
 
 def coordinator() -> Parts:
-    """Run the coordinator: it decides and records, and touches no workload."""
+    """Run the coordinator, which manages Incidents.
+
+    It never modifies workloads.
+    """
     from incident_commander.runtime.components import add_coordinator
 
     return Parts(add_coordinator)
 
 
 def executor() -> Parts:
-    """Run the executor: it carries out what a certificate proves, and nothing else."""
+    """Run the executor, which applies certified plans."""
     from incident_commander.runtime.components import add_executor
 
     return Parts(add_executor)
 
 
 def gateway() -> Parts:
-    """Run the gateway: it makes Incidents of alerts."""
+    """Run the gateway, which receives alerts."""
     from incident_commander.runtime.components import add_gateway
 
     return Parts(add_gateway)
 
 
 def agent(
-    role: Annotated[Role, typer.Argument(help="Which of the six.")],
+    role: Annotated[Role, typer.Argument(help="Role of the agent.")],
     name: Annotated[
-        str | None, typer.Option(help="Name of its Agent resource; else the role [INCIDENT_COMMANDER_AGENT_NAME].")
+        str | None, typer.Option(help="Name of the Agent resource; default: the role [INCIDENT_COMMANDER_AGENT_NAME].")
     ] = None,
-    key_file: Annotated[Path | None, typer.Option(help="Its signing key, PEM [INCIDENT_COMMANDER_KEY_FILE].")] = None,
+    key_file: Annotated[Path | None, typer.Option(help="PEM signing key [INCIDENT_COMMANDER_KEY_FILE].")] = None,
 ) -> Parts:
     """Run one agent."""
     from incident_commander.runtime.components import add_one_agent
@@ -88,57 +92,59 @@ def agent(
     return Parts(lambda process: add_one_agent(process, role), {"agent_name": name, "key_file": key_file})
 
 
-def _text(told: str) -> Any:
-    return Annotated[str | None, typer.Option(help=told)]
+def _text_option(help_text: str) -> Any:
+    return Annotated[str | None, typer.Option(help=help_text)]
 
 
-_SHARED = {
-    "kubeconfig": _text("File that says where the API server is [INCIDENT_COMMANDER_KUBECONFIG, KUBECONFIG]."),
-    "context": _text("Context of the kubeconfig; else the current one [INCIDENT_COMMANDER_CONTEXT]."),
-    "namespace": _text("Namespace of the operator [INCIDENT_COMMANDER_NAMESPACE, incident-commander]."),
-    "prometheus_url": _text("URL of Prometheus; else metrics are gaps [INCIDENT_COMMANDER_PROMETHEUS_URL]."),
-    "health_bind": _text("/healthz, /readyz, /metrics [INCIDENT_COMMANDER_HEALTH_BIND, 0.0.0.0:8081]."),
-    "gateway_bind": _text("Where alerts are received [INCIDENT_COMMANDER_GATEWAY_BIND, 127.0.0.1:8080]."),
+_SHARED_OPTIONS = {
+    "kubeconfig": _text_option("Path to the kubeconfig [INCIDENT_COMMANDER_KUBECONFIG, KUBECONFIG]."),
+    "context": _text_option("Kubeconfig context; default: the current one [INCIDENT_COMMANDER_CONTEXT]."),
+    "namespace": _text_option("Namespace of the operator [INCIDENT_COMMANDER_NAMESPACE, incident-commander]."),
+    "prometheus_url": _text_option("Prometheus URL, needed for metrics [INCIDENT_COMMANDER_PROMETHEUS_URL]."),
+    "health_bind": _text_option(
+        "Listen address for probes and metrics [INCIDENT_COMMANDER_HEALTH_BIND, 0.0.0.0:8081]."
+    ),
+    "gateway_bind": _text_option("Listen address for alerts [INCIDENT_COMMANDER_GATEWAY_BIND, 127.0.0.1:8080]."),
     "no_token": Annotated[
-        bool, typer.Option("--no-token", help="Take alerts from everybody; on a loopback address only.")
+        bool, typer.Option("--no-token", help="Accept unauthenticated alerts (loopback addresses only).")
     ],
-    "log_level": Annotated[LogLevel | None, typer.Option(help="How much is logged [INCIDENT_COMMANDER_LOG_LEVEL].")],
+    "log_level": Annotated[LogLevel | None, typer.Option(help="Log level [INCIDENT_COMMANDER_LOG_LEVEL].")],
 }
-"""Options of processes, by the setting that each is."""
+"""Options shared by the processes, keyed by setting name."""
 
 
-def _process(command: Callable[..., Parts], *without: str) -> Callable[..., None]:
-    """The command with the options that processes share, but for some; it runs until it is told to end."""
-    own = inspect.signature(command, eval_str=True).parameters
+def _as_process_command(command: Callable[..., Parts], *without: str) -> Callable[..., None]:
+    """Wrap a command to run until it is stopped, adding the shared options except those in ``without``."""
+    command_parameters = inspect.signature(command, eval_str=True).parameters
 
     def serve(**given: Any) -> None:
-        parts = command(**{name: given.pop(name) for name in own})
+        parts = command(**{name: given.pop(name) for name in command_parameters})
         try:
-            _serve(parts, _settings({**given, **parts.settings}))
+            _serve(parts, _load_settings({**given, **parts.settings}))
         except (ConfigurationError, PartEnded) as error:
             typer.echo(f"incident-commander: {error}", err=True)
             sys.exit(2 if isinstance(error, ConfigurationError) else 1)
 
     shared = (
         inspect.Parameter(name, inspect.Parameter.KEYWORD_ONLY, default=None, annotation=option)
-        for name, option in _SHARED.items()
+        for name, option in _SHARED_OPTIONS.items()
         if name not in without
     )
-    return taking(functools.wraps(command)(serve), (*own.values(), *shared))
+    return taking(functools.wraps(command)(serve), (*command_parameters.values(), *shared))
 
 
-def _settings(given: Mapping[str, Any]) -> Settings:
-    """From the environment, overridden by what was given on the command line."""
+def _load_settings(options: Mapping[str, Any]) -> Settings:
+    """Load settings from the environment and apply command-line overrides."""
     from incident_commander.settings import Address, Settings
 
-    found = Settings.from_environment(os.environ)
-    changed = {name: value for name, value in given.items() if value}
+    settings = Settings.from_environment(os.environ)
+    overrides = {name: value for name, value in options.items() if value}
     for name in ("health_bind", "gateway_bind"):
-        if name in changed:
-            changed[name] = Address.parse(changed[name], name.upper())
-    if changed.pop("no_token", False):
-        changed["gateway_tokens"] = False
-    return replace(found, **changed)
+        if name in overrides:
+            overrides[name] = Address.parse(overrides[name], name.upper())
+    if overrides.pop("no_token", False):
+        overrides["gateway_tokens"] = False
+    return replace(settings, **overrides)
 
 
 def _serve(parts: Parts, settings: Settings) -> None:
@@ -160,8 +166,8 @@ def _serve(parts: Parts, settings: Settings) -> None:
 
 
 app = group()
-app.command()(_process(run))
-app.command()(_process(coordinator, "gateway_bind", "no_token"))
-app.command()(_process(executor, "prometheus_url", "gateway_bind", "no_token"))
-app.command()(_process(gateway, "prometheus_url", "health_bind"))
-app.command()(_process(agent, "gateway_bind", "no_token"))
+app.command()(_as_process_command(run))
+app.command()(_as_process_command(coordinator, "gateway_bind", "no_token"))
+app.command()(_as_process_command(executor, "prometheus_url", "gateway_bind", "no_token"))
+app.command()(_as_process_command(gateway, "prometheus_url", "health_bind"))
+app.command()(_as_process_command(agent, "gateway_bind", "no_token"))

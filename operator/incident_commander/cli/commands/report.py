@@ -36,45 +36,49 @@ def report(
     ctx: typer.Context,
     name: Annotated[
         str | None,
-        typer.Argument(help="An Incident; or the word month.", metavar="[NAME | month]", show_default=False),
+        typer.Argument(help="An Incident name, or `month`.", metavar="[NAME | month]", show_default=False),
     ] = None,
     namespace: NamespaceOption = None,
     output: Annotated[
-        Format, typer.Option("--output", "-o", help="A PDF needs the extra: pip install 'incident-commander[pdf]'.")
+        Format, typer.Option("--output", "-o", help="Output format. PDF needs: pip install 'incident-commander[pdf]'.")
     ] = Format.MARKDOWN,
-    out: Annotated[Path | None, typer.Option(metavar="FILE", help="Default: standard output.", dir_okay=False)] = None,
+    out: Annotated[
+        Path | None, typer.Option(metavar="FILE", help="Output file; default: standard output.", dir_okay=False)
+    ] = None,
     file: Annotated[
         Path | None,
-        typer.Option("--file", "-f", help="An exported Incident: no cluster is asked.", exists=True, dir_okay=False),
+        typer.Option(
+            "--file", "-f", help="Read an exported Incident instead of the cluster.", exists=True, dir_okay=False
+        ),
     ] = None,
     prometheus_url: PrometheusOption = None,
     month: Annotated[
-        str | None, typer.Option(help="Which month, as 2026-11; default: the last that is over.", show_default=False)
+        str | None, typer.Option(help="Month to report, such as 2026-11; default: last month.", show_default=False)
     ] = None,
-    team: Annotated[str | None, typer.Option(help="Of a month: this team's alone.", show_default=False)] = None,
+    team: Annotated[str | None, typer.Option(help="Limit the monthly report to this team.", show_default=False)] = None,
     operator_namespace: OperatorNamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Write the report about an Incident, as the draft of a post-mortem; or that about a month.
+    """Write a post-mortem draft or a monthly report.
 
-    The verdict, what it cost, the cause with its evidence, each change as a diff, what to do so that it does not come
-    back, and who said what when. With the address of Prometheus it shows the series that drove it.
+    An Incident report has the outcome, cost, cause, evidence, diffs, action items and timeline. With --prometheus-url
+    it also plots the relevant metrics.
 
-    That about a month tells a team and its managers how many incidents there were, how long they took, what they cost,
-    why people were needed, and what could be left to the operator next: of all namespaces, or of one (-n).
+    The monthly report has incident counts, durations, costs, escalation reasons and candidates for automation. It
+    covers all namespaces unless you pass -n.
     """
     from incident_commander.cli.work import report
     from incident_commander.cli.work.gather import Addresses
     from incident_commander.cli.work.session import session_of
 
-    addresses, written = Addresses.given(ctx, prometheus_url, None), report.Written(output, out)
+    addresses, writer = Addresses.given(ctx, prometheus_url, None), report.Written(output, out)
     if file is not None:
-        raise typer.Exit(report.report_file(file, name, namespace, addresses, written, session_of(ctx)))
+        raise typer.Exit(report.report_file(file, name, namespace, addresses, writer, session_of(ctx)))
     if name == _MONTH:
-        about = report.Month(month, namespace, team, operator_namespace)
-        return lambda desk: report.report_month(desk, about, written)
+        month_filter = report.Month(month, namespace, team, operator_namespace)
+        return lambda desk: report.report_month(desk, month_filter, writer)
     if month is not None or team is not None:
-        raise typer.BadParameter("is for the report about a month: report month", param_hint="--month, --team")
+        raise typer.BadParameter("only valid with `report month`", param_hint="--month, --team")
     if name is None:
-        raise typer.BadParameter("give the NAME of an Incident, or --file", param_hint="NAME")
-    wanted = name
-    return lambda desk: report.report(desk, wanted, addresses, written)
+        raise typer.BadParameter("specify an Incident NAME or --file", param_hint="NAME")
+    incident_name = name
+    return lambda desk: report.report(desk, incident_name, addresses, writer)

@@ -1,4 +1,4 @@
-"""Commands of the installer, which the chart's hook Job runs and an administrator may: keys and CRDs."""
+"""Commands that install keys and CRDs, run by the chart's hook Job or an administrator."""
 
 from __future__ import annotations
 
@@ -10,19 +10,19 @@ from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.cluster_command import Work, on_cluster
 from incident_commander.cli.options import command, group
 
-keys = group("The agents' signing keys: a Secret each, and the public half in the Agent resource.")
-crds = group("The CustomResourceDefinitions of this version.")
+keys = group("Manage the agents' signing keys. Each private key is in a Secret, and its public key in the Agent.")
+crds = group("Install or check this version's CRDs.")
 
 NamespaceOption = Annotated[str, typer.Option("--namespace", "-n", help="Namespace of the operator.")]
-DaysOption = Annotated[int, typer.Option(help="How long a new key counts.", min=1, max=3650)]
+DaysOption = Annotated[int, typer.Option(help="Validity of a new key, in days.", min=1, max=3650)]
 
 
 @command(keys, "incident-commander keys init -n incident-commander")
 @on_cluster
 def init(days: DaysOption = 365, namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
-    """Make what is missing of the six agents' keys.
+    """Create any missing agent keys.
 
-    A key that is there is kept, so this is safe to repeat. The chart does it at every install and upgrade.
+    Existing keys are unchanged, so this is safe to repeat. The chart runs it on every install and upgrade.
     """
     from incident_commander.cli.work import keyring
 
@@ -32,17 +32,19 @@ def init(days: DaysOption = 365, namespace: NamespaceOption = OPERATOR_NAMESPACE
 @command(keys, "incident-commander keys rotate diagnosis --overlap-hours 24")
 @on_cluster
 def rotate(
-    agent: Annotated[str, typer.Argument(help="Name of the agent; of the six it is the role.")],
+    agent: Annotated[str, typer.Argument(help="Name of the Agent. Built-in agents are named after their role.")],
     days: DaysOption = 365,
-    overlap_hours: Annotated[int, typer.Option(help="How long the keys before still count.", min=0, max=24 * 90)] = 24,
-    restart: Annotated[bool, typer.Option(help="Restart its Deployment, which then signs with the new key.")] = True,
+    overlap_hours: Annotated[
+        int, typer.Option(help="Hours for which the old keys remain valid.", min=0, max=24 * 90)
+    ] = 24,
+    restart: Annotated[bool, typer.Option(help="Restart the agent's Deployment to load the new key.")] = True,
     namespace: NamespaceOption = OPERATOR_NAMESPACE,
 ) -> Work:
-    """Give one agent a new key.
+    """Rotate an agent's signing key.
 
-    The public half is listed first, then the Secret is replaced; only then do the keys before begin to end, and the
-    agent is restarted. They count on for the overlap, so that what was signed with them stays valid. Where a write
-    fails, the keys before count as they did, and what is left to do is said.
+    Publishes the new public key, replaces the Secret, sets the old keys' expiry and restarts the agent, in that order.
+    Existing signatures remain valid during the overlap. If a write fails, the old keys stay valid and the remaining
+    steps are printed.
     """
     from incident_commander.cli.work import rotate_key
 
@@ -52,10 +54,10 @@ def rotate(
 @command(keys, "incident-commander keys guarded -n incident-commander")
 @on_cluster
 def guarded(namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
-    """Prove that whoever runs this could make no Secret but the agents' keys; exit code 1 when not.
+    """Check that the caller can create only key Secrets.
 
-    The chart's hook begins with it. It asks for a Secret that would hold another identity's token, as a dry-run,
-    and is content when admission refuses. An administrator may make any Secret, and is told so.
+    The chart's hook runs this first. It dry-runs the creation of another ServiceAccount's token Secret, and exits with
+    1 unless the admission policy denies it. It fails for administrators, who can create any Secret.
     """
     from incident_commander.cli.work import guarded
 
@@ -65,7 +67,7 @@ def guarded(namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
 @command(keys, "incident-commander keys list", name="list")
 @on_cluster
 def list_(namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
-    """Show until when each agent's keys count, and which one its process signs with."""
+    """List agent keys, their expiry and which are in use."""
     from incident_commander.cli.work import keyring
 
     return keyring.show
@@ -74,7 +76,7 @@ def list_(namespace: NamespaceOption = OPERATOR_NAMESPACE) -> Work:
 @command(crds, "incident-commander crds apply")
 @on_cluster
 def apply() -> Work:
-    """Install or upgrade the CRDs. All Incidents, Agents, policies and runbooks are kept."""
+    """Install or upgrade the CRDs. Existing Incidents, Agents, policies and Runbooks are preserved."""
     from incident_commander.cli.work import crds
 
     return crds.apply
@@ -83,7 +85,7 @@ def apply() -> Work:
 @command(crds, "incident-commander crds check")
 @on_cluster
 def check() -> Work:
-    """Say whether the cluster's CRDs are those of this version; exit code 1 when not."""
+    """Check that the installed CRDs match this version. Exits with 1 if they differ."""
     from incident_commander.cli.work import crds
 
     return crds.check

@@ -1,1 +1,1 @@
-"""``incident-commander diagnose``: a live namespace, or a bundle of one that cannot be reached."""
+"""``incident-commander diagnose`` for a live namespace, a bundle or pasted text."""

@@ -1,4 +1,4 @@
-"""What was asked about must be in the bundle: a slip of the keyboard is no finding."""
+"""Validate the requested target against the bundle, so that a typo is not reported as a finding."""
 
 from __future__ import annotations
 
@@ -23,127 +23,146 @@ from incident_commander.evidence.trim import sound
 from incident_commander.ports.recording import UNNAMED
 
 NOT_PASTED = "not pasted"
-"""Why something of what could have been pasted was not read."""
+"""The gap reason for evidence that is missing from pasted input."""
 _NAMED = 12
-"""Names that an error lists."""
-_CITED = 3
-_NAMELESS = re.compile(
+"""The maximum number of names in an error message."""
+_MAX_CITATIONS = 3
+_PLACEHOLDER_NAME = re.compile(
     r"(?P<whose>(?:container|pod|node|HPA|Deployment|Resource) )?(?P<pod>(?:Pod/)?(?:[\w.-]+/)?)"
     rf"\b{UNNAMED}(?:/{UNNAMED})?"
 )
 
 
 def asked_about(bundle: Bundle, target: str | None, namespace: str | None, tried: str) -> TargetRef | None:
-    """The object that is meant. Raises ``CommandError`` when the bundle has nothing of the namespace."""
+    """Resolve the target argument. Raises ``CommandError`` if the namespace is ambiguous or not in the bundle."""
     parsed = parse_target(target, tried) if target is not None else None
     if namespace is not None and namespace not in bundle.namespaces:
-        held = listed(sorted(bundle.namespaces), _NAMED) or "objects of no namespace only"
-        found = f"the bundle holds nothing of namespace {namespace}; it has {held}"
-        raise CommandError(tried, found, "name one of these with -n, or leave -n out", ExitCode.NOT_FOUND)
+        available = listed(sorted(bundle.namespaces), _NAMED) or "only cluster-scoped objects"
+        problem = f"the bundle has no data for namespace {namespace}; it has {available}"
+        raise CommandError(tried, problem, "pass one of these with -n, or omit -n", ExitCode.NOT_FOUND)
     if parsed is None:
         return None
     kind, name = parsed
     if not kind.namespaced:
         namespace = None
     elif namespace is None:
-        places = bundle.captured_namespaces or bundle.namespaces
-        if len(places) != 1:
-            found = (
-                f"{target} may be in any namespace of the bundle: {listed(sorted(places), _NAMED) or 'none is named'}"
+        namespaces = bundle.captured_namespaces or bundle.namespaces
+        if len(namespaces) != 1:
+            problem = (
+                f"the namespace of {target} is ambiguous; the bundle has: "
+                f"{listed(sorted(namespaces), _NAMED) or 'none'}"
             )
-            raise CommandError(tried, found, "add -n NAMESPACE", ExitCode.USAGE)
-        (namespace,) = places
+            raise CommandError(tried, problem, "add -n NAMESPACE", ExitCode.USAGE)
+        (namespace,) = namespaces
     return TargetRef(api_version=kind.api_version, kind=kind.kind, namespace=namespace, name=name)
 
 
 def refuse_unheard(bundle: Bundle, evidence: Evidence, about: TargetRef, tried: str) -> None:
-    """Raises ``CommandError`` when the kind was read, the object is not there, and nothing speaks of it."""
+    """Raise ``CommandError`` if the kind was captured but the bundle neither contains nor references the object."""
     kind = kinds.kind_of(about.api_version, about.kind)
     if kind is None or not evidence.asked(kind) or evidence.find(kind, about.namespace, about.name) is not None:
         return
     if traces(evidence, about, evidence.alerts) or speaking_of(bundle, about):
         return
-    here = {fields.name(o) for o in evidence.of(kind) if not kind.namespaced or fields.namespace(o) == about.namespace}
-    near = get_close_matches(about.name, sorted(here), n=3)
-    place = f" in namespace {about.namespace}" if about.namespace else ""
-    held = f"there are {listed(sorted(here), _NAMED)}" if here else f"there is no {about.kind} at all"
-    advice = f"did you mean {' or '.join(f'{kind.kind.lower()}/{n}' for n in near)}?" if near else "name what is there"
-    found = f"the bundle has no {about.kind} {about.name}{place}, and nothing in it speaks of one; {held}"
-    raise CommandError(tried, found, advice, ExitCode.NOT_FOUND)
+    names = {fields.name(o) for o in evidence.of(kind) if not kind.namespaced or fields.namespace(o) == about.namespace}
+    suggestions = get_close_matches(about.name, sorted(names), n=3)
+    location = f" in namespace {about.namespace}" if about.namespace else ""
+    available = f"available: {listed(sorted(names), _NAMED)}" if names else f"it has no {about.kind} objects"
+    advice = (
+        f"did you mean {' or '.join(f'{kind.kind.lower()}/{n}' for n in suggestions)}?"
+        if suggestions
+        else "check the name"
+    )
+    problem = f"the bundle has no {about.kind} {about.name}{location} and no reference to it; {available}"
+    raise CommandError(tried, problem, advice, ExitCode.NOT_FOUND)
 
 
 def speaking_of(bundle: Bundle, about: TargetRef) -> list[Citation]:
-    """Where the bundle names the object as a target, though it holds nothing else of it: Incidents and the manifest."""
+    """Cite the Incidents and the bundle manifest that name the object as their target."""
     try:
-        incidents = [one for one in bundle.objects(kinds.INCIDENT) if sound(one)]
+        incidents = [incident for incident in bundle.objects(kinds.INCIDENT) if sound(incident)]
     except Broken:
         incidents = []
-    wanted = (about.kind, about.namespace or "", about.name)
-    found = [
-        citing.of_object(one, "spec.targetRef.name")
-        for one in incidents
-        if tuple(fields.text(one, "spec", "targetRef", key) for key in ("kind", "namespace", "name")) == wanted
+    target_key = (about.kind, about.namespace or "", about.name)
+    citations = [
+        citing.of_object(incident, "spec.targetRef.name")
+        for incident in incidents
+        if tuple(fields.text(incident, "spec", "targetRef", key) for key in ("kind", "namespace", "name")) == target_key
     ]
     if bundle.target is not None and str(bundle.target) == str(about):
-        found.append(
+        citations.append(
             Citation(kind=CitationKind.NOTE, ref=MANIFEST, path="target.name", value=citing.spoken(about.name))
         )
-    return found[:_CITED]
+    return citations[:_MAX_CITATIONS]
 
 
 def with_traces(diagnosis: Diagnosis, bundle: Bundle) -> Diagnosis:
-    """Cites who named an object that is gone, where nothing else of it is left."""
+    """Add citations to TargetGone hypotheses that have no other evidence."""
 
-    def cited(found: Hypothesis) -> Hypothesis:
-        if found.cause is not Cause.TARGET_GONE or found.evidence or found.object is None:
-            return found
-        return found.model_copy(update={"evidence": speaking_of(bundle, found.object)})
+    def add_citations(hypothesis: Hypothesis) -> Hypothesis:
+        if hypothesis.cause is not Cause.TARGET_GONE or hypothesis.evidence or hypothesis.object is None:
+            return hypothesis
+        return hypothesis.model_copy(update={"evidence": speaking_of(bundle, hypothesis.object)})
 
-    return diagnosis.model_copy(update={"hypotheses": [cited(h) for h in diagnosis.hypotheses]})
+    return diagnosis.model_copy(update={"hypotheses": [add_citations(h) for h in diagnosis.hypotheses]})
 
 
 def as_told(diagnosis: Diagnosis, bundle: Bundle) -> Diagnosis:
-    """Of what was pasted, without names that stand for none, and without fields that were not there.
+    """Remove placeholder names and inferred fields from a diagnosis of pasted text.
 
-    Where nothing else is cited then, it is the events that imply them.
+    If no citation remains, cite the Events from which the objects were inferred.
     """
     implied = bundle.implied
     if implied is None:
         return diagnosis
     events = [event for event in bundle.objects(kinds.EVENT) if fields.text(event, "type") == "Warning"]
 
-    def was_there(one: Citation) -> bool:
-        named = {one.ref, f"{one.ref} {(one.path or '').partition('[')[0]}"}  # the object, or a list of its fields
-        return one.kind is not CitationKind.OBJECT or (implied.isdisjoint(named) and one.value != "null")
+    def was_pasted(citation: Citation) -> bool:
+        refs = {
+            citation.ref,
+            f"{citation.ref} {(citation.path or '').partition('[')[0]}",
+        }  # the object, or a list of its fields
+        return citation.kind is not CitationKind.OBJECT or (implied.isdisjoint(refs) and citation.value != "null")
 
-    def cited(evidence: Sequence[Citation]) -> list[Citation]:
-        said = [one for one in evidence if was_there(one)]
-        missing = {one.ref for one in evidence} if not said else set()
-        return said or [found for event in events if (found := citing.of_event(event)).ref in missing][:_CITED]
+    def filter_citations(evidence: Sequence[Citation]) -> list[Citation]:
+        pasted = [citation for citation in evidence if was_pasted(citation)]
+        missing = {citation.ref for citation in evidence} if not pasted else set()
+        return (
+            pasted
+            or [event_citation for event in events if (event_citation := citing.of_event(event)).ref in missing][
+                :_MAX_CITATIONS
+            ]
+        )
 
-    def told(found: Hypothesis) -> Hypothesis:
-        return found.model_copy(
+    def clean_hypothesis(event_citation: Hypothesis) -> Hypothesis:
+        return event_citation.model_copy(
             update={
-                "object": found.object if found.object is None or found.object.name != UNNAMED else None,
-                "summary": _NAMELESS.sub(_nameless, found.summary).replace(", 0 restarts", ""),
+                "object": event_citation.object
+                if event_citation.object is None or event_citation.object.name != UNNAMED
+                else None,
+                "summary": _PLACEHOLDER_NAME.sub(_replace_placeholder, event_citation.summary).replace(
+                    ", 0 restarts", ""
+                ),
                 "facts": {
-                    fact: _NAMELESS.sub(_nameless, value) for fact, value in found.facts.items() if _plain(value)
+                    fact: _PLACEHOLDER_NAME.sub(_replace_placeholder, value)
+                    for fact, value in event_citation.facts.items()
+                    if _is_usable_without_name(value)
                 },
-                "evidence": cited(found.evidence),
+                "evidence": filter_citations(event_citation.evidence),
             }
         )
 
-    return diagnosis.model_copy(update={"hypotheses": [told(h) for h in diagnosis.hypotheses]})
+    return diagnosis.model_copy(update={"hypotheses": [clean_hypothesis(h) for h in diagnosis.hypotheses]})
 
 
-def _plain(value: str) -> bool:
-    """Whether it can be said without the name: a command needs it, and a field is nothing else."""
+def _is_usable_without_name(value: str) -> bool:
+    """Return False for a command or a bare value that contains the placeholder name."""
     return UNNAMED not in value or (" " in value and "kubectl " not in value)
 
 
-def _nameless(said: re.Match[str]) -> str:
-    """``the container``, ``the HPA`` and ``the program``; of ``web-1/unnamed`` the pod."""
-    named, whose = said["pod"].removesuffix("/"), (said["whose"] or "").strip()
-    if whose:
-        return f"the {whose if whose.isupper() else whose.lower()}"
-    return named if named and "Pod/" not in said["pod"] else "the program"
+def _replace_placeholder(match: re.Match[str]) -> str:
+    """Replace a placeholder name with a phrase such as ``the container``, or with the pod of ``web-1/unnamed``."""
+    pod, kind = match["pod"].removesuffix("/"), (match["whose"] or "").strip()
+    if kind:
+        return f"the {kind if kind.isupper() else kind.lower()}"
+    return pod if pod and "Pod/" not in match["pod"] else "the application"

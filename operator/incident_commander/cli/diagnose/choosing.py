@@ -1,4 +1,4 @@
-"""Which entries of the timeline are shown where not all of them fit: the most telling ones. Pure."""
+"""Select the most relevant timeline entries when not all fit. Pure."""
 
 from __future__ import annotations
 
@@ -9,39 +9,39 @@ from datetime import datetime, timedelta
 from incident_commander.api.statement import CitationKind
 from incident_commander.evidence.changes import Change
 
-_NEAR = timedelta(minutes=10)
-"""What happened so close to a symptom may be its cause."""
+_SYMPTOM_WINDOW = timedelta(minutes=10)
+"""A change this close to a symptom may have caused it."""
 
 
 def beside_alerts(changes: Sequence[Change]) -> list[Change]:
-    """Without alerts, which have a section of their own and would fill this one."""
+    """Drop alerts, which have their own section and would crowd out other entries."""
     return [c for c in changes if c.evidence is None or c.evidence.kind is not CitationKind.ALERT]
 
 
 def chosen(changes: Sequence[Change], about: Collection[str], most: int) -> list[Change]:
-    """In the given order. What is ``about`` the cause, or was near a symptom, comes before what is neither."""
-    concerned = {id(c) for c in changes if _concerns(c, about)}
+    """Select up to ``most`` entries in order, preferring those on the ``about`` objects or close to a symptom."""
+    related = {id(c) for c in changes if _is_related(c, about)}
     symptoms = [c for c in changes if c.symptom]
-    times = sorted(c.at for c in [c for c in symptoms if id(c) in concerned] or symptoms)
+    times = sorted(c.at for c in [c for c in symptoms if id(c) in related] or symptoms)
 
     def rank(change: Change) -> tuple[int, timedelta, float]:
-        away, here = _distance(change.at, times), id(change) in concerned
-        return 2 - here - (away <= _NEAR), away, -change.at.timestamp()
+        distance, is_related = _distance_to_nearest(change.at, times), id(change) in related
+        return 2 - is_related - (distance <= _SYMPTOM_WINDOW), distance, -change.at.timestamp()
 
     ranked = sorted(changes, key=rank)
-    seen, changed = [c for c in ranked if c.symptom], [c for c in ranked if not c.symptom]
-    kept = changed[: most - min(len(seen), most * 3 // 8)]
-    shown = {id(c) for c in (*kept, *seen[: most - len(kept)])}
+    ranked_symptoms, ranked_changes = [c for c in ranked if c.symptom], [c for c in ranked if not c.symptom]
+    top_changes = ranked_changes[: most - min(len(ranked_symptoms), most * 3 // 8)]
+    shown = {id(c) for c in (*top_changes, *ranked_symptoms[: most - len(top_changes)])}
     return [c for c in changes if id(c) in shown]
 
 
-def _concerns(change: Change, about: Collection[str]) -> bool:
-    """Whether it is of an object, or of one that is named after it, as pods and Services are."""
+def _is_related(change: Change, about: Collection[str]) -> bool:
+    """Return True if the change is to one of the objects, or to a pod or Service named after one."""
     _, _, name = change.ref.partition("/")
     return any(f"{name}-".startswith(f"{ref.partition('/')[2]}-") for ref in about)
 
 
-def _distance(at: datetime, times: Sequence[datetime]) -> timedelta:
-    """To the nearest of the times."""
-    place = bisect(times, at)
-    return min((abs(at - other) for other in times[max(place - 1, 0) : place + 1]), default=timedelta.max)
+def _distance_to_nearest(at: datetime, times: Sequence[datetime]) -> timedelta:
+    """Return the distance from ``at`` to the nearest of the sorted times."""
+    index = bisect(times, at)
+    return min((abs(at - other) for other in times[max(index - 1, 0) : index + 1]), default=timedelta.max)

@@ -12,23 +12,23 @@ from incident_commander.history.words.markdown import code, escaped
 
 
 def report_markdown(report: Report) -> str:
-    """The same order as on a terminal."""
-    return "\n".join(_lines(report)) + "\n"
+    """Render the report as Markdown, in the same order as on a terminal."""
+    return "\n".join(_render_lines(report)) + "\n"
 
 
-def _lines(report: Report) -> Iterator[str]:
+def _render_lines(report: Report) -> Iterator[str]:
     yield from (f"## {VERDICTS[report.verdict]}: {escaped(report.headline)}", "")
     if report.roots:
         first, step = report.roots[0], report.roots[0].next_step
-        yield from (f"{escaped(first.cause.summary, 1100)} ({first.cause.confidence}% sure)", "")
+        yield from (f"{escaped(first.cause.summary, 1100)} ({first.cause.confidence}% confidence)", "")
         if first.effects:
             yield from (f"Explains: {escaped(consequences(first.effects), 1100)}.", "")
         if first.to_change is not None:
             yield from (f"Change: {escaped(str(first.to_change))}", "")
         if step is not None:
             yield from (f"Next: {escaped(step.words)}{f' {code(step.command)}' if step.command else ''}", "")
-        for word, told in (("Avoid", first.avoid), ("Who", first.who)):
-            yield from (f"{word}: {escaped(told)}", "") if told else ()
+        for label, text in (("Avoid", first.avoid), ("Owner", first.who)):
+            yield from (f"{label}: {escaped(text)}", "") if text else ()
     yield f"{escaped(report.subject)}, as of {moment(report.captured_at)}"
     for section in sections(report):
         yield from ("", f"### {escaped(section.title)}", "")
@@ -36,4 +36,4 @@ def _lines(report: Report) -> Iterator[str]:
             time = f"{moment(line.at)} " if line.at is not None else ""
             yield f"- {time}{escaped(line.text, 1100)}{f': {code(line.said)}' if line.said else ''}"
             if line.plot:
-                yield from ("", "```text", *(safe(drawn) for drawn in line.plot), "```", "")
+                yield from ("", "```text", *(safe(plot_line) for plot_line in line.plot), "```", "")

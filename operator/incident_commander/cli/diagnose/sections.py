@@ -1,4 +1,4 @@
-"""All that a report tells behind its verdict, section by section: for a terminal, and for Markdown."""
+"""The detail sections of a diagnosis report, shared by terminal and Markdown output."""
 
 from __future__ import annotations
 
@@ -15,15 +15,15 @@ from incident_commander.cli.render.text import when
 from incident_commander.evidence.series import plot
 from incident_commander.history.words.citations import where
 
-_CAUSES, _TIMELINE = 4, 40
-"""Causes with their evidence; entries of the timeline, and groups of alerts."""
-_PLOT = 76
-"""Columns of a plot: a terminal of 80 with its margin."""
+_MAX_CAUSES, _MAX_ENTRIES = 4, 40
+"""Limits on the causes shown with evidence, and on timeline entries or alert groups."""
+_PLOT_WIDTH = 76
+"""Fits an 80-column terminal with margins."""
 
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """``text`` is ours, ``said`` the words of others; ``plot`` stands below them as it is."""
+    """A report line: a label (``text``), a quoted value (``said``) and a preformatted plot below them."""
 
     text: str
     said: str = ""
@@ -33,69 +33,69 @@ class Line:
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """Never empty."""
+    """A title with at least one line."""
 
     title: str
     lines: Sequence[Line]
 
 
 def sections(report: Report) -> Iterator[Section]:
-    """Those that have something to tell, the most important first."""
-    for title, lines in _all(report):
-        if found := list(lines):
-            yield Section(title, found)
+    """Yield the non-empty sections, the most important first."""
+    for title, lines in _build_sections(report):
+        if content := list(lines):
+            yield Section(title, content)
 
 
 def name(hypothesis: Hypothesis) -> str:
-    """``CrashLoop in Deployment/shop/web (66%)``."""
+    """Format a hypothesis, as in ``CrashLoop in Deployment/shop/web (66%)``."""
     at = f" in {hypothesis.object}" if hypothesis.object is not None else ""
     return f"{hypothesis.cause}{at} ({hypothesis.confidence}%)"
 
 
-def _all(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
-    for place, root in enumerate(report.roots[:_CAUSES]):
-        about = [Line(root.cause.summary)] if place else []
-        about += [Line(f"Explains: {consequences(root.effects)}")] if place and root.effects else []
-        if place and root.next_step is not None:
-            about.append(Line(f"Next: {root.next_step.words}", root.next_step.command))
-        yield f"Also: {name(root.cause)}" if place else "Evidence", [*about, *_cited(root.cause.evidence)]
-    yield "Where to look", _cited(report.clues)
-    less = "Less likely" if report.roots else "Suspicions"
-    yield less, (Line(f"{name(one)}: {one.summary}") for one in report.suspicions)
-    yield "Series (^ marks the change)", _series(report)
+def _build_sections(report: Report) -> Iterator[tuple[str, Iterable[Line]]]:
+    for rank, root in enumerate(report.roots[:_MAX_CAUSES]):
+        lines = [Line(root.cause.summary)] if rank else []
+        lines += [Line(f"Explains: {consequences(root.effects)}")] if rank and root.effects else []
+        if rank and root.next_step is not None:
+            lines.append(Line(f"Next: {root.next_step.words}", root.next_step.command))
+        yield f"Also: {name(root.cause)}" if rank else "Evidence", [*lines, *_format_citations(root.cause.evidence)]
+    yield "Where to look", _format_citations(report.clues)
+    title = "Less likely" if report.roots else "Possible causes"
+    yield title, (Line(f"{name(hypothesis)}: {hypothesis.summary}") for hypothesis in report.suspicions)
+    yield "Metrics (^ marks the change)", _plot_series(report)
     if len(report.order.groups) > 1:
         moved = zip(report.order.began, report.order.groups, strict=True)
-        yield "Which moved first", (Line(", ".join(group), at=at) for at, group in moved)
-    alerts = [Line(str(group), at=group.since) for group in report.alerts[:_TIMELINE]]
-    yield "Alerts, and since when", [*alerts, *map(Line, rest_of(report.alerts, _TIMELINE))]
-    yield "What changed (=) and what was seen (!)", _changes(report)
-    answered = [Line(f"{e.question} ({counts(e.looked_at)})") for e in report.ruled_out if e.answered]
-    yield "Ruled out", [*answered, Line(f"Looked at in all: {counts(report.looked_at)}")] if answered else ()
+        yield "Order of metric changes", (Line(", ".join(group), at=at) for at, group in moved)
+    alerts = [Line(str(group), at=group.since) for group in report.alerts[:_MAX_ENTRIES]]
+    yield "Alerts and start times", [*alerts, *map(Line, rest_of(report.alerts, _MAX_ENTRIES))]
+    yield "Changes (=) and symptoms (!)", _format_changes(report)
+    ruled_out = [Line(f"{e.question} ({counts(e.looked_at)})") for e in report.ruled_out if e.answered]
+    yield "Ruled out", [*ruled_out, Line(f"Total examined: {counts(report.looked_at)}")] if ruled_out else ()
     missing = (e for e in report.ruled_out if not e.answered)
-    yield "Could not be examined", (Line(f"{e.question} (not read: {', '.join(e.missing)})") for e in missing)
-    yield "Not seen", map(Line, report.not_seen)
+    yield "Not checked", (Line(f"{e.question} (missing: {', '.join(e.missing)})") for e in missing)
+    yield "Missing evidence", map(Line, report.not_seen)
 
 
-def _cited(citations: Iterable[Citation]) -> Iterator[Line]:
+def _format_citations(citations: Iterable[Citation]) -> Iterator[Line]:
     yield from (Line(where(citation), citation.value) for citation in citations)
 
 
-def _series(report: Report) -> Iterator[Line]:
-    # What somebody changed cites nothing; conditions and events do.
-    changed = [c.at.timestamp() for c in report.changes if c.evidence is None and not c.symptom]
-    for one in report.series:
-        drawn = plot(one.points, unit=one.unit, at=one.at, changed=changed, width=_PLOT)
-        yield Line(f"{one.name}{f' of {one.subject}' if one.subject else ''}: {one.words}", plot=drawn)
+def _plot_series(report: Report) -> Iterator[Line]:
+    # Edits have no citation; conditions and Events do.
+    change_times = [c.at.timestamp() for c in report.changes if c.evidence is None and not c.symptom]
+    for series in report.series:
+        plot_lines = plot(series.points, unit=series.unit, at=series.at, changed=change_times, width=_PLOT_WIDTH)
+        yield Line(f"{series.name}{f' of {series.subject}' if series.subject else ''}: {series.words}", plot=plot_lines)
 
 
-def _changes(report: Report) -> Iterator[Line]:
+def _format_changes(report: Report) -> Iterator[Line]:
     changes = beside_alerts(report.changes)
-    shown = chosen(changes, report.concerned, _TIMELINE)
+    shown = chosen(changes, report.concerned, _MAX_ENTRIES)
     if len(changes) > len(shown):
         yield Line(f"{len(changes) - len(shown)} more (-o json)")
-    yield from (Line(f"{'!' if one.symptom else '='} {one.ref}", one.text, one.at) for one in shown)
+    yield from (Line(f"{'!' if change.symptom else '='} {change.ref}", change.text, change.at) for change in shown)
 
 
 def time_of(line: Line, report: Report) -> str:
-    """With the date where it is not that of the capture."""
+    """Format the line's time, with the date if it differs from the capture date."""
     return when(line.at, report.captured_at) if line.at is not None else ""

@@ -1,4 +1,4 @@
-"""A report on a terminal: one screen, or all of it."""
+"""Render a diagnosis report on a terminal, as a summary or in full."""
 
 from __future__ import annotations
 
@@ -30,47 +30,50 @@ _STYLE = {
     Verdict.UNKNOWN: "bold yellow",
     Verdict.INCONCLUSIVE: "bold yellow",
 }
-_PASTE = "Paste more: kubectl describe of what is not well, kubectl get events, and its log."
-_LONGEST = 20_000
-"""Characters of a line that is not cut: more than a gap with all its names has."""
-_CITED, _OTHERS = 3, 3
-_LONG, _VALUE = 300, 140
-"""Characters of a sentence, and of a cited value; ``-o wide`` has all of it."""
-_QUOTED = 60
-"""Characters by which a quoted line is known again: summaries may cut it."""
-_SERVED = re.compile(r'HTTP/\d(\.\d)?" [23]\d\d\b')
-"""In an access log: a request that was answered, which says nothing of a cause."""
+_PASTE_MORE_HINT = "Paste more: kubectl describe and logs of the failing object, and kubectl get events."
+_MAX_WIDE_LENGTH = 20_000
+"""Long enough that a gap with all its names is not truncated."""
+_MAX_CITATIONS, _MAX_LISTED = 3, 3
+_MAX_SENTENCE_LENGTH, _MAX_VALUE_LENGTH = 300, 140
+"""Length limits in the summary view; ``-o wide`` shows the full text."""
+_QUOTE_PREFIX_LENGTH = 60
+"""The prefix length used to recognise a quoted line, since summaries may truncate it."""
+_SUCCESSFUL_REQUEST = re.compile(r'HTTP/\d(\.\d)?" [23]\d\d\b')
+"""A successful request in an access log, which does not indicate a cause."""
 _STATUS = re.compile(r"status\.containerStatuses\[\d+\]\.(?:state\.|lastState\.)?")
 _LABELS = re.compile(r'\{.*\bpod="([^"]*)".*\}')
 
 
 def page(report: Report) -> RenderableType:
-    """The page. What it leaves out, ``-o wide`` shows."""
-    evidence = [_row("-", line) for line in _evidence(report)]
-    place = f"{report.subject}, as of {moment(report.captured_at)}"
+    """Render the one-screen summary."""
+    evidence = [_render_row("-", line) for line in _evidence(report)]
+    source = f"{report.subject}, as of {moment(report.captured_at)}"
     heading = (
-        [Text.assemble(("Evidence", "bold"), styled(f" ({place})", "dim"))] if evidence else [styled(place, "dim")]
+        [Text.assemble(("Evidence", "bold"), styled(f" ({source})", "dim"))] if evidence else [styled(source, "dim")]
     )
-    return Group(*_verdict(report), *heading, *evidence, *_others(report), *_rest(report))
+    return Group(*_render_verdict(report), *heading, *evidence, *_render_other_causes(report), *_render_footer(report))
 
 
 def whole(report: Report) -> RenderableType:
-    """Everything."""
-    parts = [*_verdict(report, wide=True), styled(f"{report.subject}, as of {moment(report.captured_at)}", "dim")]
+    """Render the full report for ``-o wide``."""
+    parts = [
+        *_render_verdict(report, wide=True),
+        styled(f"{report.subject}, as of {moment(report.captured_at)}", "dim"),
+    ]
     for section in sections(report):
-        lines = (shown for line in section.lines for shown in _line(line, time_of(line, report)))
+        lines = (shown for line in section.lines for shown in _render_line(line, time_of(line, report)))
         parts += [Text(), styled(section.title, "bold underline"), Padding(Group(*lines), (0, 0, 0, 2), expand=False)]
     return Group(*parts)
 
 
-def _line(line: Line, time: str) -> Iterator[RenderableType]:
-    said = (": ", styled(line.said, limit=_LONGEST)) if line.said else ()
-    yield _row(time or "-", Text.assemble(styled(line.text, "dim" if said else "", _LONGEST), *said))
-    yield from (Text(safe(drawn), no_wrap=True) for drawn in line.plot)
+def _render_line(line: Line, time: str) -> Iterator[RenderableType]:
+    quote = (": ", styled(line.said, limit=_MAX_WIDE_LENGTH)) if line.said else ()
+    yield _render_row(time or "-", Text.assemble(styled(line.text, "dim" if quote else "", _MAX_WIDE_LENGTH), *quote))
+    yield from (Text(safe(plot_line), no_wrap=True) for plot_line in line.plot)
 
 
-def _row(mark: str, text: Text) -> Table:
-    """A mark, and beside it text of any length."""
+def _render_row(mark: str, text: Text) -> Table:
+    """Render a marker with wrapped text beside it."""
     table = Table.grid(padding=(0, 1, 0, 0))
     table.add_column(no_wrap=True)
     table.add_column(overflow="fold")
@@ -78,19 +81,19 @@ def _row(mark: str, text: Text) -> Table:
     return table
 
 
-def _verdict(report: Report, *, wide: bool = False) -> Iterator[RenderableType]:
+def _render_verdict(report: Report, *, wide: bool = False) -> Iterator[RenderableType]:
     yield Text.assemble((f"{VERDICTS[report.verdict]}: ", _STYLE[report.verdict]), styled(report.headline, "bold"))
     if report.lead is not None:
         yield Text.assemble(("Next: ", "bold yellow"), styled(report.lead.next_step.words))
     if not report.roots:
         return
-    first, limit = report.roots[0], _LONGEST if wide else _LONG
+    first, limit = report.roots[0], _MAX_WIDE_LENGTH if wide else _MAX_SENTENCE_LENGTH
     summary, effects = first.cause.summary, consequences(first.effects)
     if not wide:
-        summary, effects = _near(summary, report), _near(effects, report)
-    yield Text.assemble(styled(summary, limit=limit), f" ({first.cause.confidence}% sure)")
-    if words := own_words(first.cause):
-        yield Text.assemble(("It says: ", "bold"), styled(words, limit=2 * _VALUE))
+        summary, effects = _strip_namespace(summary, report), _strip_namespace(effects, report)
+    yield Text.assemble(styled(summary, limit=limit), f" ({first.cause.confidence}% confidence)")
+    if log_line := own_words(first.cause):
+        yield Text.assemble(("Log: ", "bold"), styled(log_line, limit=2 * _MAX_VALUE_LENGTH))
     if effects:
         yield Text.assemble(("Explains: ", "bold"), styled(effects, limit=limit))
     if first.to_change is not None:
@@ -100,85 +103,94 @@ def _verdict(report: Report, *, wide: bool = False) -> Iterator[RenderableType]:
         if step.command:  # on a line of its own, to be pasted however narrow the terminal is
             yield Text.assemble("  ", styled(step.command), no_wrap=True, overflow="ignore")
     if first.avoid:
-        yield Text.assemble(("Avoid: ", "bold yellow"), styled(_near(first.avoid, report)))
+        yield Text.assemble(("Avoid: ", "bold yellow"), styled(_strip_namespace(first.avoid, report)))
     if wide and first.who:
-        yield Text.assemble(("Who: ", "bold yellow"), styled(first.who))
+        yield Text.assemble(("Owner: ", "bold yellow"), styled(first.who))
 
 
 def own_words(cause: Hypothesis) -> str:
-    """The first line that is cited of a log of its own, unless the summary quotes it already."""
+    """Return the first cited log line of the failing workload, unless the summary already quotes it."""
     if cause.object is None:
         return ""
-    own = f"Pod/{cause.object.namespace}/{cause.object.name}"
-    said = next((c.value for c in cause.evidence if c.kind is CitationKind.LOG and c.ref.startswith(own)), "")
-    words = gist(said)
-    return "" if words[:_QUOTED] in cause.summary or _SERVED.search(said) else words
+    pod_prefix = f"Pod/{cause.object.namespace}/{cause.object.name}"
+    line = next((c.value for c in cause.evidence if c.kind is CitationKind.LOG and c.ref.startswith(pod_prefix)), "")
+    message = gist(line)
+    return "" if message[:_QUOTE_PREFIX_LENGTH] in cause.summary or _SUCCESSFUL_REQUEST.search(line) else message
 
 
-def _near(text: str, report: Report) -> str:
-    """Without the namespace of the cause, which the first line has: ``Deployment/web``."""
-    about = report.roots[0].cause.object if report.roots else None
-    if about is None or about.namespace is None:
+def _strip_namespace(text: str, report: Report) -> str:
+    """Remove the root cause's namespace from object references, since the headline shows it."""
+    root = report.roots[0].cause.object if report.roots else None
+    if root is None or root.namespace is None:
         return text
-    return re.sub(rf"\b([A-Z]\w+)/{re.escape(about.namespace)}/", r"\1/", text)
+    return re.sub(rf"\b([A-Z]\w+)/{re.escape(root.namespace)}/", r"\1/", text)
 
 
 def _evidence(report: Report) -> Iterator[Text]:
-    """Where to look it up; each log and each value once."""
-    cited = report.roots[0].cause.evidence if report.roots else report.clues
-    told = " ".join((report.roots[0].cause.summary, own_words(report.roots[0].cause))) if report.roots else ""
+    """Yield the main citations, showing each log and value once."""
+    citations = report.roots[0].cause.evidence if report.roots else report.clues
+    shown_text = " ".join((report.roots[0].cause.summary, own_words(report.roots[0].cause))) if report.roots else ""
     distinct: dict[str, Citation] = {}
-    for one in cited:
-        distinct.setdefault(one.ref if one.kind is CitationKind.LOG else one.value, one)
-    for one in [*distinct.values()][:_CITED]:
-        place = _near(_LABELS.sub(r" of \1", _STATUS.sub("", where(one))), report)
-        value = gist(one.value) if one.kind is CitationKind.LOG else one.value.partition(DETAIL_SEPARATOR)[0]
-        quoted = len(value) > _QUOTED // 3 and value[:_QUOTED] in told
-        yield styled(place, "dim") if quoted else _said(place, value)
-    if report.roots and (change := _last_change(report)) is not None:
-        yield _said(f"{moment(change.at)} {_near(change.ref, report)}", change.text)
+    for citation in citations:
+        distinct.setdefault(citation.ref if citation.kind is CitationKind.LOG else citation.value, citation)
+    for citation in [*distinct.values()][:_MAX_CITATIONS]:
+        source = _strip_namespace(_LABELS.sub(r" of \1", _STATUS.sub("", where(citation))), report)
+        value = (
+            gist(citation.value) if citation.kind is CitationKind.LOG else citation.value.partition(DETAIL_SEPARATOR)[0]
+        )
+        quoted = len(value) > _QUOTE_PREFIX_LENGTH // 3 and value[:_QUOTE_PREFIX_LENGTH] in shown_text
+        yield styled(source, "dim") if quoted else _render_citation(source, value)
+    if report.roots and (change := _find_last_rollout(report)) is not None:
+        yield _render_citation(f"{moment(change.at)} {_strip_namespace(change.ref, report)}", change.text)
 
 
-def _said(place: str, value: str) -> Text:
-    return Text.assemble(styled(f"{place}: ", "dim"), styled(value, limit=_VALUE))
+def _render_citation(source: str, value: str) -> Text:
+    return Text.assemble(styled(f"{source}: ", "dim"), styled(value, limit=_MAX_VALUE_LENGTH))
 
 
-def _last_change(report: Report) -> Change | None:
-    """What was done last to the object of the cause."""
-    about = str(report.roots[0].cause.object)
-    return next((c for c in reversed(report.changes) if c.ref == about and c.rollout), None)
+def _find_last_rollout(report: Report) -> Change | None:
+    """Return the latest rollout of the root cause's object."""
+    root = str(report.roots[0].cause.object)
+    return next((c for c in reversed(report.changes) if c.ref == root and c.rollout), None)
 
 
-def _others(report: Report) -> Iterator[RenderableType]:
-    """Further causes; suspicions only where there is no cause."""
+def _render_other_causes(report: Report) -> Iterator[RenderableType]:
+    """Yield additional root causes, or possible causes if none was found."""
     others = [root.cause for root in report.roots[1:]] or ([] if report.roots else report.suspicions)
-    word = "Also" if report.roots else "Perhaps"
-    for other in others[:_OTHERS]:
-        said = styled(_near(f"{name(other)}: {other.summary}", report), limit=_VALUE)
-        yield Text.assemble((f"{word}: ", "bold yellow"), said)
+    label = "Also" if report.roots else "Possible cause"
+    for other in others[:_MAX_LISTED]:
+        text = styled(_strip_namespace(f"{name(other)}: {other.summary}", report), limit=_MAX_VALUE_LENGTH)
+        yield Text.assemble((f"{label}: ", "bold yellow"), text)
 
 
-def _rest(report: Report) -> Iterator[RenderableType]:
-    """Where more is to be seen, and what was not seen that could change the answer."""
+def _render_footer(report: Report) -> Iterator[RenderableType]:
+    """Yield the hint about ``-o wide`` and any missing evidence that could change the result."""
     gaps = [gap for gap in report.not_seen if not gap.endswith(NOT_PASTED)]
     if len(gaps) < len(report.not_seen) and report.verdict in (Verdict.INCONCLUSIVE, Verdict.UNKNOWN):
-        yield Text.assemble(("Next: " if report.lead is None else "Then: ", "bold yellow"), _PASTE)
+        yield Text.assemble(("Next: " if report.lead is None else "Then: ", "bold yellow"), _PASTE_MORE_HINT)
     if report.verdict is Verdict.INCONCLUSIVE:
-        yield from (_row("-", styled(f"not read: {shortened(gap)}", limit=_LONG)) for gap in gaps[:_OTHERS])
-        yield Text("-o wide shows the rest.", style="dim")
+        yield from (
+            _render_row("-", styled(f"missing evidence: {shortened(gap)}", limit=_MAX_SENTENCE_LENGTH))
+            for gap in gaps[:_MAX_LISTED]
+        )
+        yield Text("-o wide shows details.", style="dim")
         return
-    missing = dict.fromkeys(what.split(".", 1)[0] for one in report.undecided for what in one.missing)
-    why = dict(found for gap in report.not_seen for found in _reasons(gap))
+    missing = dict.fromkeys(source.split(".", 1)[0] for check in report.undecided for source in check.missing)
+    reasons = dict(entry for gap in report.not_seen for entry in _parse_gap(gap))
     by_reason: dict[str, list[str]] = {}
-    for what in missing:
-        by_reason.setdefault(why.get(what, ""), []).append(what)
-    told = "; ".join(
-        f"{listed(names, _OTHERS)}{f' ({reason})' if reason else ''}" for reason, names in by_reason.items()
+    for source in missing:
+        by_reason.setdefault(reasons.get(source, ""), []).append(source)
+    sources = "; ".join(
+        f"{listed(names, _MAX_LISTED)}{f' ({reason})' if reason else ''}" for reason, names in by_reason.items()
     )
-    could = f" Not read, and could change the answer: {told.replace(', ' + METRICS_PREFIX, ', ')}." if told else ""
-    yield styled(f"-o wide shows the rest.{could}", "dim")
+    caveat = (
+        f" Missing evidence that could change the result: {sources.replace(', ' + METRICS_PREFIX, ', ')}."
+        if sources
+        else ""
+    )
+    yield styled(f"-o wide shows details.{caveat}", "dim")
 
 
-def _reasons(gap: str) -> Iterator[tuple[str, str]]:
+def _parse_gap(gap: str) -> Iterator[tuple[str, str]]:
     names, colon, reason = gap.removeprefix(CAPTURE_PREFIX).partition(": ")
     yield from ((name.split(".", 1)[0], reason) for name in names.split(", ") if colon)

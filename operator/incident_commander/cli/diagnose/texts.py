@@ -1,4 +1,4 @@
-"""What is pasted, read within bounds from files and standard input."""
+"""Read pasted text from files and standard input, up to a size limit."""
 
 from __future__ import annotations
 
@@ -14,29 +14,29 @@ STDIN = "-"
 
 
 def texts(names: Sequence[str]) -> list[tuple[str, bytes]]:
-    """Each with its name. Raises ``BundleError`` for what cannot be read, and before more is read than is allowed."""
-    found: list[tuple[str, bytes]] = []
-    room = MAX_BYTES
+    """Return each input's name and content. Raises ``BundleError`` if one is unreadable or the total is too large."""
+    inputs: list[tuple[str, bytes]] = []
+    remaining_bytes = MAX_BYTES
     for name in names:
         try:
             if name == STDIN:
                 if sys.stdin.isatty():
                     console(stderr=True).print("Paste, then press Enter and Ctrl-D.")
-                content = _most(sys.stdin.buffer, room)
+                content = _read_limited(sys.stdin.buffer, remaining_bytes)
             else:
                 with open(name, "rb") as file:
-                    content = _most(file, room)
+                    content = _read_limited(file, remaining_bytes)
         except OSError as error:
             raise BundleError(f"{name}: {error.strerror}") from error
-        found.append((name, content))
-        room -= len(content)
-    return found
+        inputs.append((name, content))
+        remaining_bytes -= len(content)
+    return inputs
 
 
-def _most(file: BinaryIO, room: int) -> bytes:
-    content = file.read(room + 1)
-    if len(content) > room:
+def _read_limited(file: BinaryIO, max_bytes: int) -> bytes:
+    content = file.read(max_bytes + 1)
+    if len(content) > max_bytes:
         raise BundleError(
-            f"more than {MAX_BYTES // 1024 // 1024} MiB; take the part around the trouble, or make a bundle"
+            f"the input exceeds {MAX_BYTES // 1024 // 1024} MiB; use the part around the failure, or create a bundle"
         )
     return content

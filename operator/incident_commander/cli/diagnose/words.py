@@ -1,4 +1,4 @@
-"""Verdicts, effects, and numbers of what was looked at, in words."""
+"""Format verdicts, effects and evidence counts."""
 
 from __future__ import annotations
 
@@ -13,23 +13,25 @@ VERDICTS = {
     Verdict.UNKNOWN: "Unknown",
     Verdict.INCONCLUSIVE: "Inconclusive",
 }
-_NAMES = {"logLines": "lines of logs", "metrics": "series"}
+_NAMES = {"logLines": "log lines", "metrics": "series"}
 
 
 def counts(looked_at: Mapping[str, int]) -> str:
-    """``pods: 12, events: 40, lines of logs: 7,213``; groups of resources are left out."""
-    found = [f"{_NAMES.get(what, what.split('.', 1)[0])}: {amount:,}" for what, amount in looked_at.items()]
-    return ", ".join(found) or "nothing"
+    """Format evidence counts without API groups, as in ``pods: 12, events: 40, log lines: 7,213``."""
+    parts = [f"{_NAMES.get(source, source.split('.', 1)[0])}: {amount:,}" for source, amount in looked_at.items()]
+    return ", ".join(parts) or "nothing"
 
 
 def consequences(effects: Sequence[Hypothesis]) -> str:
-    """``CrashLoop in Deployment/shop/web, Deployment/shop/api; JobFailed``: each cause once, with whose it is."""
-    return "; ".join(_consequences(effects))
+    """Format effects grouped by cause, as in ``CrashLoop in Deployment/shop/web, Deployment/shop/api; JobFailed``."""
+    return "; ".join(_group_effects(effects))
 
 
-def _consequences(effects: Sequence[Hypothesis]) -> Iterator[str]:
-    places: dict[str, list[str]] = {}
+def _group_effects(effects: Sequence[Hypothesis]) -> Iterator[str]:
+    objects_by_cause: dict[str, list[str]] = {}
     for effect in effects:
-        places.setdefault(str(effect.cause), []).extend([str(effect.object)] if effect.object is not None else [])
-    for cause, where in places.items():
-        yield f"{cause} in {', '.join(dict.fromkeys(where))}" if where else cause
+        objects_by_cause.setdefault(str(effect.cause), []).extend(
+            [str(effect.object)] if effect.object is not None else []
+        )
+    for cause, objects in objects_by_cause.items():
+        yield f"{cause} in {', '.join(dict.fromkeys(objects))}" if objects else cause

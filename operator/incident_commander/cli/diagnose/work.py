@@ -1,4 +1,4 @@
-"""Gathers, diagnoses, prints."""
+"""Gather evidence, diagnose it and print the report."""
 
 from __future__ import annotations
 
@@ -47,9 +47,9 @@ def diagnose_bundle(
     namespace: str | None = None,
     alerts: Sequence[Alert] = (),
 ) -> Workup:
-    """The diagnosis of a bundle, with its evidence, as of its capture. Raises ``BundleError``.
+    """Diagnose a bundle as of its capture time. Raises ``BundleError``.
 
-    ``alerts``: where it has none itself.
+    ``alerts`` are used if the bundle has none.
     """
     bundle = recorded if isinstance(recorded, Bundle) else Bundle(recorded)
     evidence = read_evidence(bundle, target=target, namespace=namespace)
@@ -64,25 +64,25 @@ def diagnose_bundle(
 def diagnose_folder(
     path: Path, target: str | None, namespace: str | None, form: Form | Drawing, program: str
 ) -> ExitCode:
-    """A bundle on disk. Nobody is asked."""
-    advice = "give the folder that holds bundle.json and objects/; `bundle --help` says how to make one"
-    recorded = _Recorded(f"bundle {path}", f"diagnose the bundle {path}", lambda: Bundle(path), advice)
-    return _diagnosed(recorded, target, namespace, form, program)
+    """Diagnose a bundle directory offline and print the report."""
+    advice = "specify the directory that contains bundle.json and objects/; see `bundle --help` to create one"
+    recorded = _OfflineSource(f"bundle {path}", f"diagnose the bundle {path}", lambda: Bundle(path), advice)
+    return _diagnose_offline(recorded, target, namespace, form, program)
 
 
 def diagnose_pasted(
     names: Sequence[str], target: str | None, namespace: str | None, form: Form | Drawing, program: str
 ) -> ExitCode:
-    """What somebody copied, by the names of files and ``-`` for standard input."""
-    what = ", ".join("what was pasted" if name == STDIN else name for name in names)
-    advice = "paste a log, or what kubectl describe, kubectl get events or kubectl get -o yaml printed"
-    recorded = _Recorded(what, f"diagnose {what}", lambda: pasted(texts(names), datetime.now(UTC)), advice)
-    return _diagnosed(recorded, target, namespace, form, program)
+    """Diagnose pasted text from files (``-`` for standard input) and print the report."""
+    sources = ", ".join("standard input" if name == STDIN else name for name in names)
+    advice = "paste a log, or the output of kubectl describe, kubectl get events or kubectl get -o yaml"
+    recorded = _OfflineSource(sources, f"diagnose {sources}", lambda: pasted(texts(names), datetime.now(UTC)), advice)
+    return _diagnose_offline(recorded, target, namespace, form, program)
 
 
 @dataclass(frozen=True, slots=True)
-class _Recorded:
-    """``advice``: where it is nothing that can be read."""
+class _OfflineSource:
+    """An offline source of evidence. ``advice`` is shown if it cannot be read."""
 
     subject: str
     tried: str
@@ -90,39 +90,43 @@ class _Recorded:
     advice: str
 
 
-def _diagnosed(
-    recorded: _Recorded, target: str | None, namespace: str | None, form: Form | Drawing, program: str
+def _diagnose_offline(
+    source: _OfflineSource, target: str | None, namespace: str | None, form: Form | Drawing, program: str
 ) -> ExitCode:
-    tried = recorded.tried
+    operation = source.tried
     try:
-        with progress(console(stderr=True), f"reading {recorded.subject}"):
-            bundle = recorded.opened()
-            about = asked_about(bundle, target, namespace, tried)
-            workup = diagnose_bundle(bundle, target=about, namespace=namespace)
-            if about is not None:
-                refuse_unheard(bundle, workup.case.evidence, about, tried)
+        with progress(console(stderr=True), f"reading {source.subject}"):
+            bundle = source.opened()
+            target_ref = asked_about(bundle, target, namespace, operation)
+            workup = diagnose_bundle(bundle, target=target_ref, namespace=namespace)
+            if target_ref is not None:
+                refuse_unheard(bundle, workup.case.evidence, target_ref, operation)
             workup = replace(workup, diagnosis=with_traces(workup.diagnosis, bundle))
     except BundleError as error:
         if isinstance(error.__cause__, PermissionError):
-            return fail(CommandError(tried, str(error), "make it readable for you", ExitCode.FORBIDDEN), tried, program)
-        return fail(CommandError(tried, str(error), recorded.advice, ExitCode.NOT_FOUND), tried, program)
+            return fail(
+                CommandError(operation, str(error), "check the file permissions", ExitCode.FORBIDDEN),
+                operation,
+                program,
+            )
+        return fail(CommandError(operation, str(error), source.advice, ExitCode.NOT_FOUND), operation, program)
     except IncidentCommanderError as error:
-        return fail(error, tried, program)
-    place = f", namespace {namespace}" if namespace else ""
-    return _told(f"{recorded.subject}{place}", workup, form)
+        return fail(error, operation, program)
+    suffix = f", namespace {namespace}" if namespace else ""
+    return _print_report(f"{source.subject}{suffix}", workup, form)
 
 
 def is_folder(word: str) -> bool:
-    """Whether a word that names no object is a folder: then a bundle was meant."""
-    return not _names_object(word) and os.path.isdir(word)
+    """Return True if the argument is a directory and not KIND/NAME, which suggests a bundle."""
+    return not _is_object_reference(word) and os.path.isdir(word)
 
 
 def is_text(word: str) -> bool:
-    """Whether a word is standard input, or names no object and is a file: then something was pasted."""
-    return word == STDIN or (not _names_object(word) and os.path.exists(word) and not os.path.isdir(word))
+    """Return True if the argument is standard input, or a file and not KIND/NAME."""
+    return word == STDIN or (not _is_object_reference(word) and os.path.exists(word) and not os.path.isdir(word))
 
 
-def _names_object(word: str) -> bool:
+def _is_object_reference(word: str) -> bool:
     try:
         parse_target(word, "")
     except CommandError:
@@ -131,19 +135,21 @@ def _names_object(word: str) -> bool:
 
 
 async def diagnose_live(desk: Desk, target: str | None, addresses: Addresses, form: Form | Drawing) -> ExitCode:
-    """A namespace of a cluster, or one object in it."""
+    """Diagnose a live namespace, or one object in it, and print the report."""
     ref = None
     desk.trying(f"diagnose namespace {desk.namespace}")
-    await desk.namespace_must_exist(desk.namespace, "`kubectl get namespaces` shows what there is; -n names another")
+    await desk.namespace_must_exist(
+        desk.namespace, "list namespaces with `kubectl get namespaces` and select one with -n"
+    )
     if target is not None:
         desk.trying(f"diagnose {target}")
         kind, name = parse_target(target, desk.tried)
-        place = desk.namespace if kind.namespaced else None
-        desk.trying(f"read {kind.kind} {name}" + (f" in namespace {place}" if place else ""), place)
-        found = await desk.cluster.get(kind, place, name)
-        ref = target_of(kind.body(**found))
+        namespace = desk.namespace if kind.namespaced else None
+        desk.trying(f"read {kind.kind} {name}" + (f" in namespace {namespace}" if namespace else ""), namespace)
+        stored = await desk.cluster.get(kind, namespace, name)
+        ref = target_of(kind.body(**stored))
     desk.trying(f"diagnose {target or f'namespace {desk.namespace}'}")
-    with progress(console(stderr=True), f"asking {addresses.named()}"):
+    with progress(console(stderr=True), f"querying {addresses.named()}"):
         active = await alerts_of(addresses, desk.namespace)
         async with prometheus(addresses) as metrics:
             evidence = await gather(
@@ -158,15 +164,15 @@ async def diagnose_live(desk: Desk, target: str | None, addresses: Addresses, fo
             )
         evidence = replace(evidence, gaps=(*evidence.gaps, *active.gaps))
         workup = work_up(evidence, None, evidence.captured_at)
-    code = _told(str(ref) if ref is not None else f"namespace {desk.namespace}", workup, form)
-    refused = not evidence.asked(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
-    return ExitCode.FORBIDDEN if code is ExitCode.NO and refused else code
+    code = _print_report(str(ref) if ref is not None else f"namespace {desk.namespace}", workup, form)
+    forbidden = not evidence.asked(kinds.POD) and any("Forbidden" in gap for gap in evidence.gaps)
+    return ExitCode.FORBIDDEN if code is ExitCode.NO and forbidden else code
 
 
-def _told(subject: str, workup: Workup, form: Form | Drawing) -> ExitCode:
+def _print_report(subject: str, workup: Workup, form: Form | Drawing) -> ExitCode:
     if isinstance(form, Drawing):
-        drawn = graph(workup.case.evidence)
-        console().file.write(mermaid(drawn) if form is Drawing.MERMAID else dot(drawn))
+        topology = graph(workup.case.evidence)
+        console().file.write(mermaid(topology) if form is Drawing.MERMAID else dot(topology))
         return ExitCode.DONE
     report = report_of(subject, workup)
     out = console()

@@ -1,1 +1,1 @@
-"""``doctor``: what stands between this cluster and a verified fix, line by line, each with what to do about it."""
+"""``doctor``: check that a cluster is ready for Incident Commander, and suggest a fix for each problem."""

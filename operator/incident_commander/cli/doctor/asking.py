@@ -1,4 +1,4 @@
-"""What is asked for on the command line, and how: whatever is refused becomes ``Unread``."""
+"""Doctor's options, and helpers for reading the operator's configuration."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from incident_commander.errors import IncidentCommanderError
 from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
-_Any = TypeVar("_Any")
+_Result = TypeVar("_Any")
 
 
 @dataclass(frozen=True, slots=True)
 class Wanted:
-    """What was asked for on the command line."""
+    """The command-line options of ``doctor``."""
 
     namespace: str = OPERATOR_NAMESPACE
     gateway_url: str = ""
@@ -26,11 +26,11 @@ class Wanted:
     alertmanager_url: str | None = None
     token: str | None = None
     access: PrometheusAccess | None = None
-    """Of who runs it, where the environment says any."""
+    """The caller's Prometheus credentials, if set in the environment."""
 
 
-async def read(call: Callable[[], Awaitable[_Any]]) -> _Any | Unread:
-    """What the call answers, or why it did not."""
+async def read(call: Callable[[], Awaitable[_Result]]) -> _Result | Unread:
+    """Return the call's result, or ``Unread`` with the error."""
     try:
         return await call()
     except IncidentCommanderError as error:
@@ -38,12 +38,12 @@ async def read(call: Callable[[], Awaitable[_Any]]) -> _Any | Unread:
 
 
 def told(deployments: Sequence[Object] | Unread, setting: str) -> str | None:
-    """The first value of an environment variable in any of the operator's Deployments."""
+    """Return the first value of an environment variable in the operator's Deployments."""
     return next((value for _, value in telling(deployments, setting)), None)
 
 
 def telling(deployments: Sequence[Object] | Unread, setting: str) -> Iterator[tuple[dict[str, Any], str]]:
-    """The pods that are told a setting, each with its value."""
+    """Yield each pod spec that sets an environment variable, with the value."""
     for deployment in () if isinstance(deployments, Unread) else deployments:
         pod = fields.mapping(deployment, "spec", "template", "spec")
         for container in fields.items(pod, "containers"):

@@ -1,4 +1,4 @@
-"""Whether the sinks of audit events have what happened. Nothing is sent."""
+"""Check that the audit sinks are up to date, without sending events."""
 
 from __future__ import annotations
 
@@ -17,38 +17,38 @@ from incident_commander.ports import Cluster, Object
 from incident_commander.ports.cluster import pages
 from incident_commander.runtime.event_sinks import CONFIG_MAP, FILE, sorted_out
 
-_LATE = timedelta(minutes=10)
-"""Until then a sink may lack an Incident that ended: its record follows, and again when something changes."""
+_MAX_DELIVERY_DELAY = timedelta(minutes=10)
+"""How long a finished Incident may be missing from a sink, since delivery is asynchronous."""
 
 
 async def look(cluster: Cluster, namespace: str, now: datetime) -> list[Sink]:
-    """Those that the installation has. Raises ``ClusterError``."""
+    """Return the delivery status of each configured sink. Raises ``ClusterError``."""
     if not told(await cluster.list(kinds.DEPLOYMENT, namespace), "INCIDENT_COMMANDER_AUDIT_SINKS_FILE"):
         return []
     stored = await cluster.get(kinds.CONFIG_MAP, namespace, CONFIG_MAP)
     try:
-        good, wrong = sorted_out(fields.text(stored, "data", FILE))
+        valid, invalid = sorted_out(fields.text(stored, "data", FILE))
     except ConfigurationError as error:
-        good, wrong = {}, {CONFIG_MAP: str(error)}
-    sinks = [*map(Sink, good), *(Sink(name, failed=now, problem=why) for name, why in wrong.items())]
+        valid, invalid = {}, {CONFIG_MAP: str(error)}
+    sinks = [*map(Sink, valid), *(Sink(name, failed=now, problem=problem) for name, problem in invalid.items())]
     if not sinks:
         return []
     async for page in pages(cluster, kinds.INCIDENT):
         for incident in page:
             for sink in sinks:
-                _add(sink, incident, now)
+                _update_sink(sink, incident, now)
     events = await read(lambda: cluster.list(kinds.EVENT, fields=f"reason={Reason.NOT_RECORDED}"))
     for event in () if isinstance(events, Unread) else events:
         at, message = fields.moment(event, "lastTimestamp"), fields.text(event, "message")
         for sink in sinks:
-            begins = WAITING.format(sink.name)
-            if at is not None and message.startswith(begins) and (sink.failed is None or at > sink.failed):
-                sink.failed, sink.problem = at, message.removeprefix(begins)
+            prefix = WAITING.format(sink.name)
+            if at is not None and message.startswith(prefix) and (sink.failed is None or at > sink.failed):
+                sink.failed, sink.problem = at, message.removeprefix(prefix)
     return sinks
 
 
-def _add(sink: Sink, incident: Object, now: datetime) -> None:
-    """What one Incident tells of it."""
+def _update_sink(sink: Sink, incident: Object, now: datetime) -> None:
+    """Update the sink's delivery status from one Incident."""
     sink.took = max(filter(None, (sink.took, mark_of(incident, sink.name).at)), default=None)
     ended = fields.moment(incident, "status", "finishedAt")
     if ended is not None and waits_for(incident, [sink.name], now):
@@ -56,34 +56,34 @@ def _add(sink: Sink, incident: Object, now: datetime) -> None:
 
 
 def recorded(facts: Facts) -> Iterator[Finding]:
-    """Is what happened kept outside of the cluster?"""
+    """Check that each audit sink receives events."""
     if isinstance(facts.sinks, Unread):
-        rights = f"ask for `get` on configmaps in {facts.namespace}, and `list` on incidents"
-        yield skipped("Audit events", facts.sinks.why, rights)
+        advice = f"request `get` permission on configmaps in {facts.namespace}, and `list` on incidents"
+        yield skipped("Audit events", facts.sinks.why, advice)
         return
     for sink in facts.sinks:
-        yield _finding(sink, facts.now)
+        yield _check_sink(sink, facts.now)
 
 
-def _finding(sink: Sink, now: datetime) -> Finding:
-    late = [at for at in sink.lacks if now - at > _LATE]
+def _check_sink(sink: Sink, now: datetime) -> Finding:
+    late = [at for at in sink.lacks if now - at > _MAX_DELIVERY_DELAY]
     if sink.failed is not None and (sink.took is None or sink.took < sink.failed):
         return warn(
             "Audit events",
-            f"{sink.name} has failed since {sink.failed:%Y-%m-%d %H:%M}, as far as can be seen, and lacks "
-            f"{len(sink.lacks)} Incidents that ended: {sink.problem}",
-            "mend what it says; all that is missing follows by itself; docs/audit.md",
+            f"{sink.name} has been failing since at least {sink.failed:%Y-%m-%d %H:%M} and is missing "
+            f"{len(sink.lacks)} finished Incidents: {sink.problem}",
+            "fix the error; missing events are then sent automatically (docs/audit.md)",
         )
     if late:
         return warn(
             "Audit events",
-            f"{sink.name} lacks {len(late)} Incidents that ended, the first at {min(late):%Y-%m-%d %H:%M}",
-            "the coordinator's log says why it does not take them; docs/audit.md",
+            f"{sink.name} is missing {len(late)} finished Incidents, the oldest from {min(late):%Y-%m-%d %H:%M}",
+            "check the coordinator's log for delivery errors (docs/audit.md)",
         )
     if sink.took is None:
         return skipped(
             "Audit events",
-            f"too early to tell: nothing shows yet that {sink.name} takes them",
-            "look again some minutes after an Incident ended",
+            f"no delivery to {sink.name} is recorded yet",
+            "run doctor again a few minutes after an Incident finishes",
         )
-    return ok("Audit events", f"{sink.name} has every Incident that ended more than 10 minutes ago")
+    return ok("Audit events", f"{sink.name} has every Incident that finished more than 10 minutes ago")

@@ -1,4 +1,4 @@
-"""The cluster itself: what must be there before anything of ours."""
+"""Check the cluster's prerequisites."""
 
 from __future__ import annotations
 
@@ -16,127 +16,132 @@ _SKEW_WARN_SECONDS, _SKEW_FAIL_SECONDS = 2.0, 30.0
 
 
 def api_server(facts: Facts) -> Iterator[Finding]:
-    """Who we are to it."""
+    """Check that the caller is authenticated."""
     if isinstance(facts.user, Unread):
-        yield unknown("API server", facts.user.why, "log in to the cluster: `kubectl auth whoami` must name you")
+        yield unknown("API server", facts.user.why, "log in to the cluster and check with `kubectl auth whoami`")
     else:
-        yield ok("API server", f"answers; you are {facts.user}")
+        yield ok("API server", f"reachable; authenticated as {facts.user}")
 
 
 def clock(facts: Facts) -> Iterator[Finding]:
-    """Signatures and votes expire by the clock."""
+    """Check clock skew, which affects the expiry of signatures and votes."""
     if facts.server_time is None:
         yield unknown("Clock", "the API server did not send its time", "compare `date -u` with a node's clock")
         return
-    # The server's time is cut to the second, and the answer took a while.
-    apart = max(0.0, abs((facts.now - facts.server_time).total_seconds()) - 1.0)
-    advice = "set this machine's and the nodes' clocks by NTP: votes expire after minutes, and by the clock"
-    if apart > _SKEW_FAIL_SECONDS:
-        yield fail("Clock", f"this machine and the API server are {apart:.0f} s apart", advice)
-    elif apart > _SKEW_WARN_SECONDS:
-        yield warn("Clock", f"this machine and the API server are {apart:.0f} s apart", advice)
+    # Allow a second for timestamp truncation and latency.
+    skew_seconds = max(0.0, abs((facts.now - facts.server_time).total_seconds()) - 1.0)
+    advice = "synchronise this machine and the nodes with NTP: clock skew can invalidate votes"
+    if skew_seconds > _SKEW_FAIL_SECONDS:
+        yield fail("Clock", f"this machine and the API server are {skew_seconds:.0f} s apart", advice)
+    elif skew_seconds > _SKEW_WARN_SECONDS:
+        yield warn("Clock", f"this machine and the API server are {skew_seconds:.0f} s apart", advice)
     else:
-        yield ok("Clock", "this machine and the API server agree")
+        yield ok("Clock", "this machine and the API server are in sync")
 
 
 def features(facts: Facts) -> Iterator[Finding]:
-    """What is asked of Kubernetes: 1.30 for admission policies, 1.33 for resizing in place."""
+    """Check for admission policies (Kubernetes 1.30) and in-place pod resize (1.33)."""
     if not facts.offered.get("validatingadmissionpolicybindings.admissionregistration.k8s.io"):
         yield fail(
             "Kubernetes",
             "admissionregistration.k8s.io/v1 has no ValidatingAdmissionPolicies",
-            "use Kubernetes 1.30 or newer: without them agents could write what is not theirs",
+            "use Kubernetes 1.30 or newer: these policies restrict what agents can write",
         )
     elif not facts.offered.get("pods/resize"):
         yield warn(
             "Kubernetes",
             "Pods cannot be resized in place",
-            "nothing must be done; with Kubernetes 1.33 or newer raising a limit restarts no Pod",
+            "optional: on Kubernetes 1.33 or newer, limits can be raised without restarting Pods",
         )
     else:
-        yield ok("Kubernetes", "admission policies, and resizing of Pods in place")
+        yield ok("Kubernetes", "supports admission policies and in-place Pod resize")
 
 
 def rights_to_install(facts: Facts) -> Iterator[Finding]:
-    """Only before an installation."""
+    """Check the caller's permissions to install, unless the operator is already installed."""
     if facts.installed:
         return
-    mine = {right: answer for right, answer in facts.rights.items() if not right.user}
-    unread = next((answer for answer in mine.values() if isinstance(answer, Unread)), None)
-    missing = [f"{right.verb} {right.resource}" for right, answer in mine.items() if answer is False]
+    reviews = {permission: allowed for permission, allowed in facts.rights.items() if not permission.user}
+    unread = next((allowed for allowed in reviews.values() if isinstance(allowed, Unread)), None)
+    missing = [
+        f"{permission.verb} {permission.resource}" for permission, allowed in reviews.items() if allowed is False
+    ]
     if unread is not None:
-        yield unknown("Your rights", unread.why, "ask: kubectl auth can-i --list")
+        yield unknown("Your permissions", unread.why, "check with: kubectl auth can-i --list")
     elif missing:
         yield fail(
-            "Your rights",
-            f"you may not {', '.join(missing)}",
-            f"install as a cluster-admin (the {len(needs.INSTALLING)} rights asked for are among its own)",
+            "Your permissions",
+            f"missing permissions: {', '.join(missing)}",
+            f"install as cluster-admin, which has all {len(needs.INSTALLING)} required permissions",
         )
     else:
-        yield ok("Your rights", "you may install: CRDs, roles, admission policies, workloads")
+        yield ok("Your permissions", "you have permission to install CRDs, roles, admission policies and workloads")
 
 
 def setup_hook(facts: Facts) -> Iterator[Finding]:
-    """A Helm that was interrupted cleans up nothing: the rights of its hook stay, also where nothing was installed."""
-    answers = [(right, facts.rights.get(right)) for right in needs.of_the_setup_hook(facts.namespace)]
-    left = [f"{right.verb} {right.resource}" for right, answer in answers if answer is True]
-    unread = next((answer for _, answer in answers if isinstance(answer, Unread)), None)
-    if left:
+    """Check for hook permissions left behind by an interrupted Helm run."""
+    reviews = [(permission, facts.rights.get(permission)) for permission in needs.of_the_setup_hook(facts.namespace)]
+    leftover = [f"{permission.verb} {permission.resource}" for permission, allowed in reviews if allowed is True]
+    unread = next((allowed for _, allowed in reviews if isinstance(allowed, Unread)), None)
+    if leftover:
         yield fail(
             "Setup hook",
-            f"ServiceAccount {needs.SETUP} of {facts.namespace} still may {', '.join(left)}",
-            "is Helm running now? Then wait. If not, it was interrupted: helm upgrade or helm uninstall ends these "
-            "rights, or kubectl delete rolebindings,clusterrolebindings incident-commander-setup "
-            f"-n {facts.namespace}",
+            f"ServiceAccount {needs.SETUP} in {facts.namespace} can still {', '.join(leftover)}",
+            "if Helm is running, wait. Otherwise remove these leftover permissions with helm upgrade, helm "
+            "uninstall, or kubectl delete rolebindings,clusterrolebindings incident-commander-setup -n "
+            f"{facts.namespace}",
         )
     elif unread is not None:
         yield unknown(
-            "Setup hook", unread.why, "ask for `create` on subjectaccessreviews, or for system:auth-delegator"
+            "Setup hook",
+            unread.why,
+            "request `create` permission on subjectaccessreviews, or ClusterRole system:auth-delegator",
         )
 
 
 def resources(facts: Facts) -> Iterator[Finding]:
-    """The four CRDs: all, or none yet."""
-    ours = {name: there for name, there in facts.offered.items() if name.endswith("incidentcommander.io")}
-    missing = sorted(name for name, there in ours.items() if not there)
+    """Check that the CRDs are either all installed or all absent."""
+    crds = {name: served for name, served in facts.offered.items() if name.endswith("incidentcommander.io")}
+    missing = sorted(name for name, served in crds.items() if not served)
     if not facts.served:
         yield skipped("Resources", "not installed yet", "install: see docs/install.md; then run this again")
     elif missing:
         yield fail("Resources", f"not served: {', '.join(missing)}", "kubectl apply --server-side -f crds/")
     else:
-        yield from _versions(facts)
+        yield from _check_crd_versions(facts)
 
 
-def _versions(facts: Facts) -> Iterator[Finding]:
+def _check_crd_versions(facts: Facts) -> Iterator[Finding]:
     crds = facts.of(kinds.CUSTOM_RESOURCE_DEFINITION)
     if isinstance(crds, Unread):
-        yield unknown("Resources", crds.why, "ask for `list` on customresourcedefinitions")
+        yield unknown("Resources", crds.why, "request `list` permission on customresourcedefinitions")
         return
     absent = _missing_fields(crds, facts.shipped)
     if absent:
         yield fail(
             "Resources",
-            f"the CRDs are of another version: they lack {listed(absent, 4)}",
-            "kubectl apply --server-side -f crds/ (of this version; Incidents are kept)",
+            f"the CRDs are from another version and lack {listed(absent, 4)}",
+            "kubectl apply --server-side -f crds/ (from this version; Incidents are preserved)",
         )
     else:
-        yield ok("Resources", "the four CRDs are served, and have every field of this version")
+        yield ok("Resources", "all CRDs are served and match this version")
 
 
 def installation(facts: Facts) -> Iterator[Finding]:
-    """CRDs alone, before the chart or after it was uninstalled; or a namespace that is not the operator's."""
+    """Detect CRDs without the chart, or a wrong operator namespace."""
     if facts.served and not facts.installed:
         yield warn(
             "Installation",
-            f"the CRDs are there, the chart is not: no Deployment in namespace {facts.namespace}, no admission policy",
-            f"nothing takes alerts or decides yet: helm install incident-commander charts/incident-commander "
+            f"the CRDs are installed but the chart is not: no Deployment in namespace {facts.namespace}, no "
+            "admission policy",
+            f"install the operator: helm install incident-commander charts/incident-commander "
             f"-n {facts.namespace} (docs/install.md), then run this again",
         )
     elif facts.installed and not facts.of(kinds.DEPLOYMENT) and not facts.of(kinds.LEASE):
         yield fail(
             "Installation",
-            f"its admission policies are in the cluster, and nothing of it has ever run in namespace {facts.namespace}",
-            "it runs in another? Name that: -n NAMESPACE (`helm list -A` shows it); else start its processes",
+            f"the admission policies are installed, but the operator has never run in namespace {facts.namespace}",
+            "pass the operator's namespace with -n NAMESPACE (see `helm list -A`), or start its processes",
         )
 
 
@@ -144,30 +149,30 @@ CHECKS = (api_server, clock, features, rights_to_install, setup_hook, resources,
 
 
 def _missing_fields(installed: Sequence[Object], shipped: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """``incidents.spec.undo`` and the like: of the shipped CRDs, and not of the installed ones.
+    """Return the field paths, such as ``incidents.spec.undo``, that the installed CRDs lack.
 
-    ``shipped``: the schema of each, by the name of its CRD.
+    ``shipped`` maps CRD names to this version's schemas.
     """
-    there = {(crd.get("metadata") or {}).get("name"): set(_paths(crd)) for crd in installed}
+    installed_paths = {(crd.get("metadata") or {}).get("name"): set(_list_crd_paths(crd)) for crd in installed}
     return [
         f"{name.partition('.')[0]}{path}"
         for name, schema in shipped.items()
-        for path in _below(schema, "")
-        if path not in there.get(name, set())
+        for path in _walk_schema(schema, "")
+        if path not in installed_paths.get(name, set())
     ]
 
 
-def _paths(crd: Object) -> Iterator[str]:
+def _list_crd_paths(crd: Object) -> Iterator[str]:
     for version in (crd.get("spec") or {}).get("versions") or []:
-        yield from _below((version.get("schema") or {}).get("openAPIV3Schema") or {}, "")
+        yield from _walk_schema((version.get("schema") or {}).get("openAPIV3Schema") or {}, "")
 
 
-def _below(schema: Mapping[str, Any], path: str) -> Iterator[str]:
-    for name, inner in (schema.get("properties") or {}).items():
-        here = f"{path}.{name}"
-        yield here
-        if isinstance(inner, dict):
-            yield from _below(inner, here)
+def _walk_schema(schema: Mapping[str, Any], path: str) -> Iterator[str]:
+    for name, field_schema in (schema.get("properties") or {}).items():
+        field_path = f"{path}.{name}"
+        yield field_path
+        if isinstance(field_schema, dict):
+            yield from _walk_schema(field_schema, field_path)
     items = schema.get("items")
     if isinstance(items, dict):
-        yield from _below(items, f"{path}[]")
+        yield from _walk_schema(items, f"{path}[]")

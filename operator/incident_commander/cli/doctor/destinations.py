@@ -1,4 +1,4 @@
-"""Where messages to people go, as far as we may read it. Nothing is sent."""
+"""Check notification destinations and routing, without sending messages."""
 
 from __future__ import annotations
 
@@ -22,84 +22,86 @@ from incident_commander.ports import Cluster, Object
 from incident_commander.runtime.destinations import CONFIG_MAP, FILE, WEBHOOK, parsed
 from incident_commander.settings import Settings
 
-_SETTING = "INCIDENT_COMMANDER_NOTIFY_"
+_ENV_PREFIX = "INCIDENT_COMMANDER_NOTIFY_"
 
 
 async def trouble(cluster: Cluster, deployments: Sequence[Object] | Unread, namespace: str) -> str | Unread | None:
-    """What is wrong with the webhook's address; empty: nothing. None: there is none."""
-    address = told(deployments, f"{_SETTING}URL")
-    for pod, path in telling(deployments, f"{_SETTING}URL_FILE"):
+    """Validate the webhook URL. Return the error, an empty string if it is valid, or None if it is not set."""
+    address = told(deployments, f"{_ENV_PREFIX}URL")
+    for pod, path in telling(deployments, f"{_ENV_PREFIX}URL_FILE"):
         address = await mounted(cluster, pod, path, namespace)
         if not address:
-            return Unread("the Secret with its address cannot be read")
+            return Unread("cannot read the Secret with the webhook URL")
     if address is None:
         return None
     try:
-        BY_FORMAT[told(deployments, f"{_SETTING}FORMAT") or "JSON"].check({"url": address})
+        BY_FORMAT[told(deployments, f"{_ENV_PREFIX}FORMAT") or "JSON"].check({"url": address})
     except KeyError as error:
-        return f"{_SETTING}FORMAT is {error}; it must be one of {', '.join(BY_FORMAT)}"
+        return f"{_ENV_PREFIX}FORMAT is {error}; it must be one of {', '.join(BY_FORMAT)}"
     except ConfigurationError as error:
         return str(error)
     return ""
 
 
 async def names_of(cluster: Cluster, namespace: str) -> list[str]:
-    """All destinations that the installation has. Raises ``ClusterError``, and ``ConfigurationError`` for its file."""
+    """Return the names of the configured destinations. Raises ``ClusterError`` or ``ConfigurationError``."""
     deployments = await cluster.list(kinds.DEPLOYMENT, namespace)
-    found: list[str] = []
-    if told(deployments, f"{_SETTING}DESTINATIONS_FILE"):
+    names: list[str] = []
+    if told(deployments, f"{_ENV_PREFIX}DESTINATIONS_FILE"):
         stored = await cluster.get(kinds.CONFIG_MAP, namespace, CONFIG_MAP)
-        found += parsed(fields.text(stored, "data", FILE))
-    if told(deployments, f"{_SETTING}URL") or told(deployments, f"{_SETTING}URL_FILE"):
-        found.append(WEBHOOK)
-    return found
+        names += parsed(fields.text(stored, "data", FILE))
+    if told(deployments, f"{_ENV_PREFIX}URL") or told(deployments, f"{_ENV_PREFIX}URL_FILE"):
+        names.append(WEBHOOK)
+    return names
 
 
 async def links_in(cluster: Cluster, namespace: str) -> Mapping[str, str]:
-    """Where its messages lead to. Raises ``ClusterError``, and ``ConfigurationError`` for what cannot be read."""
-    setting = f"{_SETTING}LINKS"
-    found = told(await cluster.list(kinds.DEPLOYMENT, namespace), setting)
-    return Settings.from_environment({setting: found or ""}).notify_links
+    """Return the link templates for notifications. Raises ``ClusterError`` or ``ConfigurationError``."""
+    setting = f"{_ENV_PREFIX}LINKS"
+    links = told(await cluster.list(kinds.DEPLOYMENT, namespace), setting)
+    return Settings.from_environment({setting: links or ""}).notify_links
 
 
 def notifications(facts: Facts) -> Iterator[Finding]:
-    """Does anybody get a message when a plan waits for approval?"""
-    found, names = facts.notifications, facts.destinations
+    """Check the configuration of the notification destinations."""
+    webhook_error, names = facts.notifications, facts.destinations
     if isinstance(names, Unread):
-        yield skipped("Notifications", names.why, f"ask for `get` on configmaps in {facts.namespace}")
+        yield skipped("Notifications", names.why, f"request `get` permission on configmaps in {facts.namespace}")
         names = ()
-    if isinstance(found, Unread):
-        yield skipped("Notifications", found.why, f"ask for `get` on secrets in {facts.namespace}")
-    elif found:
-        yield fail("Notifications", found, "mend the address in its Secret; docs/notifications.md")
+    if isinstance(webhook_error, Unread):
+        yield skipped("Notifications", webhook_error.why, f"request `get` permission on secrets in {facts.namespace}")
+    elif webhook_error:
+        yield fail("Notifications", webhook_error, "fix the URL in the webhook's Secret (docs/notifications.md)")
     elif names:
-        yield ok("Notifications", f"{', '.join(names)}: told of what is for people")
-    elif found is None and not isinstance(facts.destinations, Unread):
-        yield ok("Notifications", "no destination is set: nobody gets a message when a plan waits for approval")
+        yield ok("Notifications", f"destinations: {', '.join(names)}")
+    elif webhook_error is None and not isinstance(facts.destinations, Unread):
+        yield ok("Notifications", "no destination is configured, so approval requests are not sent")
 
 
 def who_is_told(facts: Facts) -> Iterator[Finding]:
-    """Do the NotificationPolicies say what they mean, and does somebody hear of what is Critical?"""
+    """Check that the NotificationPolicies are valid and route Critical Incidents in every namespace."""
     bodies, names = facts.of(kinds.NOTIFICATION_POLICY), facts.destinations
     if isinstance(bodies, Unread) or isinstance(names, Unread) or not bodies:
         return
-    advice = "`incident-commander notify --dry-run` shows who is told what; docs/notifications.md"
-    policies, unread = understood(bodies)
-    for name in unread:
-        yield fail("Notifications", f"NotificationPolicy {name} cannot be understood, and does not count", advice)
+    advice = "preview the routing with `incident-commander notify --dry-run` (docs/notifications.md)"
+    policies, invalid = understood(bodies)
+    for name in invalid:
+        yield fail("Notifications", f"NotificationPolicy {name} is invalid and is ignored", advice)
     for policy in policies:
-        for wrong in mistakes(policy, names, facts.now):
-            yield warn("Notifications", f"NotificationPolicy {policy.metadata.name}: {wrong}", advice)
+        for problem in mistakes(policy, names, facts.now):
+            yield warn("Notifications", f"NotificationPolicy {policy.metadata.name}: {problem}", advice)
     rules, namespaces = Rules(tuple(policies), otherwise(names)), facts.of(kinds.NAMESPACE)
     known = () if isinstance(namespaces, Unread) else map(fields.name, namespaces)
-    untold = [name for name in known if not _heard(rules, names, name, facts)]
-    if names and untold:
-        shown = ", ".join(untold[:5]) + (" …" if len(untold) > 5 else "")
-        yield warn("Notifications", f"nobody is told within an hour of what is Critical in {shown}", advice)
+    unrouted = [name for name in known if not _is_routed(rules, names, name, facts)]
+    if names and unrouted:
+        shown = ", ".join(unrouted[:5]) + (" …" if len(unrouted) > 5 else "")
+        yield warn(
+            "Notifications", f"no destination is notified within an hour of a Critical Incident in {shown}", advice
+        )
 
 
-def _heard(rules: Rules, names: Sequence[str], namespace: str, facts: Facts) -> bool:
-    """Whether somebody hears of a Critical Incident there."""
+def _is_routed(rules: Rules, names: Sequence[str], namespace: str, facts: Facts) -> bool:
+    """Return True if a Critical Incident in the namespace reaches a destination within an hour."""
     incident = example(NotificationEvent.ESCALATED, Severity.CRITICAL, namespace, facts.now)
     fresh = just_now(incident, names, facts.now)
     until = facts.now + timedelta(hours=1)

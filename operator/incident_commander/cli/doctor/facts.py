@@ -1,4 +1,4 @@
-"""What the doctor read. Checks are pure functions of it; what could not be read is ``Unread``, with the reason."""
+"""The data that doctor collects. Checks are pure functions of it; unreadable data is marked ``Unread``."""
 
 from __future__ import annotations
 
@@ -28,19 +28,19 @@ ADMISSION_POLICIES = (
     "people-decide-only",
     "rules-of-people",
 )
-"""Names end in ``.incidentcommander.io``. What each refuses is told in docs/security.md."""
+"""Policy names without the ``.incidentcommander.io`` suffix. See docs/security.md."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unread:
-    """The API server, Prometheus or Alertmanager refused or did not answer; ``why`` is for people."""
+    """A failed read from the API server, Prometheus or Alertmanager, with the error message."""
 
     why: str
 
 
 @dataclass(frozen=True, slots=True)
 class Right:
-    """Whether ``user`` may do ``verb`` on ``resource`` (``plural[.group][/subresource]``); "" is whoever asks."""
+    """An RBAC permission. ``resource`` is ``plural[.group][/subresource]``; an empty ``user`` is the caller."""
 
     user: str
     verb: str
@@ -50,7 +50,7 @@ class Right:
 
 @dataclass(frozen=True, slots=True)
 class Token:
-    """Whom a sender's token stands for ("" when it is not valid), and where it may create Incidents."""
+    """An alert token's user (empty if invalid), and whether it can create Incidents in all namespaces."""
 
     user: str
     everywhere: bool
@@ -58,7 +58,7 @@ class Token:
 
 @dataclass(frozen=True, slots=True)
 class Queries:
-    """How often the operator's own processes asked Prometheus since they began, and how that went."""
+    """Counts of the operator's successful and failed Prometheus queries since startup."""
 
     answered: int
     failed: int
@@ -66,7 +66,7 @@ class Queries:
 
 @dataclass(frozen=True, slots=True)
 class Around:
-    """A pod of Prometheus, and the NetworkPolicies of its namespace."""
+    """A Prometheus pod and the NetworkPolicies in its namespace."""
 
     pod: Object
     policies: Sequence[Object]
@@ -74,32 +74,32 @@ class Around:
 
 @dataclass(slots=True)
 class Sink:
-    """What Incidents and Events tell of one that keeps audit events."""
+    """An audit sink's delivery status, derived from Incidents and Events."""
 
     name: str
     took: datetime | None = None
-    """When it last took an Incident that had ended; None: nothing shows that it ever did."""
+    """The time of the last recorded delivery, if any."""
     lacks: list[datetime] = field(default_factory=list)
-    """When those ended that it does not have."""
+    """The finish times of the undelivered Incidents."""
     failed: datetime | None = None
-    """When it last began to fail, as far as Events are kept."""
+    """The start of the latest failure, according to the retained Events."""
     problem: str = ""
-    """Why it did."""
+    """The error of that failure."""
 
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """Everything, as of ``now``, which is this machine's clock."""
+    """The input of all checks. ``now`` is the local time of collection."""
 
     now: datetime
     namespace: str
     user: str | Unread
     server_time: datetime | None = None
-    """The API server's clock, to the second; None where it was not told."""
+    """The API server's time, to the second, if reported."""
     offered: Mapping[str, bool] = field(default_factory=dict)
-    """By resource, as discovery lists them."""
+    """Whether API discovery lists each resource."""
     objects: Mapping[str, Sequence[Object] | Unread] = field(default_factory=dict)
-    """By resource; see ``of``."""
+    """Listed objects by resource; see ``of``."""
     shipped: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
     """Schemas of this version, by the name of their CRD."""
     breaker: Mapping[str, str] | Unread = field(default_factory=dict)
@@ -107,52 +107,52 @@ class Facts:
     gateway: Reached | Unread | None = None
     token: Token | Unread | None = None
     prometheus: str | None = None
-    """Its URL; None where nothing names one."""
+    """The Prometheus URL, if configured."""
     cluster_labels: Mapping[str, str] = field(default_factory=dict)
-    """With which Prometheus was asked, as the operator does."""
+    """The labels that the operator, and therefore doctor, adds to each query."""
     metrics: Mapping[str, float | Unread | None] = field(default_factory=dict)
-    """By question of ``monitoring.QUESTIONS``: the value, None where there is no data."""
+    """The result of each query in ``monitoring.QUESTIONS``; None for no data."""
     queries: Queries | Unread | None = None
-    """None where that Prometheus is not the one that the operator asks."""
+    """None if the operator uses a different Prometheus."""
     around: Around | None = None
-    """None where Prometheus is not behind a Service of this cluster, or cannot be seen."""
+    """None if Prometheus is not behind a readable Service in this cluster."""
     alertmanager: Mapping[str, Any] | Unread | None = None
-    """Its running configuration, parsed; None where nothing names one."""
+    """Alertmanager's running configuration; None if no Alertmanager is known."""
     alertmanager_found: str = ""
-    """How its address became known, as it follows the address: "which Prometheus names"."""
+    """Alertmanager's URL and how it was discovered, for messages."""
     alertmanager_pods: Sequence[Object] = ()
-    """Those that are known by the usual label; there may be others."""
+    """The pods with the standard Alertmanager label; there may be others."""
     notifications: str | Unread | None = None
-    """What is wrong with the webhook that messages go to; None where none is set."""
+    """The webhook's configuration error; None if no webhook is set."""
     destinations: Sequence[str] | Unread = ()
-    """Names of all that messages go to."""
+    """The names of the notification destinations."""
     language_models: Mapping[str, Finding] | Unread = field(default_factory=dict)
-    """What their makers say of those that are configured."""
+    """The provider's status of each configured model."""
     sinks: Sequence[Sink] | Unread = ()
-    """Those that keep audit events."""
+    """The audit sinks."""
 
     def of(self, kind: Kind) -> Sequence[Object] | Unread:
-        """What is there of a kind; nothing where the API server does not know it."""
+        """Return the objects of a kind, or none if the API server does not serve it."""
         return self.objects.get(kind.resource, ())
 
     @property
     def served(self) -> bool:
-        """Whether any of our CRDs is there: then all of them should be."""
+        """Whether any of the operator's CRDs is installed."""
         return any(self.offered.get(resource) for resource in self.offered if resource.endswith(f".{GROUP}"))
 
     @property
     def installed(self) -> bool:
-        """Whether anything of an installation but CRDs is there: then all of it should be.
+        """Whether the operator's Deployments or admission policies exist.
 
-        What could not be read may be there. CRDs, and Agents, outlive what was uninstalled.
+        Unreadable objects are assumed to exist. CRDs and Agents are not enough, since they survive an uninstall.
         """
         deployments, bindings = self.of(kinds.DEPLOYMENT), self.of(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
-        if not isinstance(bindings, Unread):  # that of the chart's hook is there while it is being installed
+        if not isinstance(bindings, Unread):  # Ignore the hook's binding, which exists during installation.
             bindings = [binding for binding in bindings if policy_of(binding)]
-        return self.served and any(isinstance(found, Unread) or found for found in (deployments, bindings))
+        return self.served and any(isinstance(objects, Unread) or objects for objects in (deployments, bindings))
 
 
 def policy_of(binding: Object) -> str:
-    """Which of ``ADMISSION_POLICIES`` it binds, whatever may have been put before its name; else empty."""
-    named = str((binding.get("spec") or {}).get("policyName", "")).removesuffix(f".{GROUP}")
-    return next((policy for policy in ADMISSION_POLICIES if named.endswith(policy)), "")
+    """Return the entry of ``ADMISSION_POLICIES`` that a binding refers to, ignoring any prefix, or an empty string."""
+    policy_name = str((binding.get("spec") or {}).get("policyName", "")).removesuffix(f".{GROUP}")
+    return next((policy for policy in ADMISSION_POLICIES if policy_name.endswith(policy)), "")

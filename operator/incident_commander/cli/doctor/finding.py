@@ -8,22 +8,22 @@ from functools import partial
 
 
 class Verdict(enum.StrEnum):
-    """How a check ended. What could not be looked at is never fine."""
+    """The result of a check. A check that could not run is never OK."""
 
     FAIL = "FAIL"
-    """Alerts, decisions or fixes will not work until it is mended."""
+    """Alerts, decisions or fixes will not work until this is fixed."""
     UNKNOWN = "UNKNOWN"
-    """It could not be looked at; the message says why."""
+    """The check could not run; the message gives the reason."""
     WARN = "WARN"
-    """It works, and less well or less safely than it should."""
+    """The operator works, but with reduced function or safety."""
     SKIPPED = "SKIPPED"
-    """It needs an option that was not given, or an installation that is not there yet."""
+    """The check needs a missing option or an installed operator."""
     OK = "OK"
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """``message`` says what was found; ``advice`` what to do, empty where nothing is to be done."""
+    """A check's result and message, with advice if action is needed."""
 
     verdict: Verdict
     check: str

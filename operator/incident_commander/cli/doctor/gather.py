@@ -1,4 +1,4 @@
-"""Reads what the checks look at: some at a time, bounded, and whatever is refused becomes ``Unread``."""
+"""Collect doctor's data with bounded concurrency. Failed reads become ``Unread``."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from incident_commander.errors import ClusterError
 from incident_commander.guards.gather import breaker_record
 from incident_commander.ports import Cluster, Object
 
-_AT_A_TIME = 8
+_MAX_CONCURRENT_REQUESTS = 8
 _GATEWAY_CERTIFICATE = "INCIDENT_COMMANDER_GATEWAY_TLS_CERT_FILE"
 _FEATURES = (
     kinds.INCIDENT,
@@ -30,7 +30,7 @@ _FEATURES = (
     kinds.AGENT,
     kinds.VALIDATING_ADMISSION_POLICY_BINDING,
 )
-_LISTED = (
+_KINDS_TO_LIST = (
     (kinds.CUSTOM_RESOURCE_DEFINITION, False),
     (kinds.NAMESPACE, False),
     (kinds.DEPLOYMENT, True),
@@ -41,41 +41,43 @@ _LISTED = (
     (kinds.REMEDIATION_POLICY, False),
     (kinds.NOTIFICATION_POLICY, False),
 )
-"""What is listed; True: in the operator's namespace only."""
+"""The kinds to list, and whether to list only in the operator's namespace."""
 
 
 async def gather(cluster: Cluster, web: Reach, now: Callable[[], datetime], wanted: Wanted) -> Facts:
-    """All facts. Raises ``ClusterError`` only when the API server cannot be asked who we are."""
-    user, server_time = await _who(cluster)
+    """Collect the input of all checks. Raises ``ClusterError`` only if the API server is unavailable."""
+    user, server_time = await _identify_caller(cluster)
     facts = Facts(now(), wanted.namespace, user, server_time, shipped=schemas())
-    slots = asyncio.Semaphore(_AT_A_TIME)
+    slots = asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS)
 
-    async def listed(kind: Kind, namespace: str | None = None) -> Sequence[Object] | Unread:
+    async def list_kind(kind: Kind, namespace: str | None = None) -> Sequence[Object] | Unread:
         async with slots:
             return await read(lambda: cluster.list(kind, namespace))
 
     offered = {kind.resource: await cluster.offers(kind) for kind in _FEATURES}
     offered["pods/resize"] = await cluster.offers(kinds.POD, "resize")
     facts = replace(facts, offered=offered)
-    asked = [kind for kind, _ in _LISTED if offered.get(kind.resource, True)]
-    of_ours = {kind for kind, namespaced in _LISTED if namespaced}
-    found = await asyncio.gather(*(listed(kind, wanted.namespace if kind in of_ours else None) for kind in asked))
-    facts = replace(facts, objects={kind.resource: answer for kind, answer in zip(asked, found, strict=True)})
-    ours = facts.installed
-    rights = needs.installing(wanted.namespace)
-    if ours:
-        rights = needs.needed(wanted.namespace) + needs.forbidden(wanted.namespace)
-    rights += needs.of_the_setup_hook(wanted.namespace)
-    reviews = await asyncio.gather(*(_allowed(cluster, slots, right) for right in rights))
+    served_kinds = [kind for kind, _ in _KINDS_TO_LIST if offered.get(kind.resource, True)]
+    namespaced_kinds = {kind for kind, namespaced in _KINDS_TO_LIST if namespaced}
+    lists = await asyncio.gather(
+        *(list_kind(kind, wanted.namespace if kind in namespaced_kinds else None) for kind in served_kinds)
+    )
+    facts = replace(facts, objects={kind.resource: objects for kind, objects in zip(served_kinds, lists, strict=True)})
+    installed = facts.installed
+    permissions = needs.installing(wanted.namespace)
+    if installed:
+        permissions = needs.needed(wanted.namespace) + needs.forbidden(wanted.namespace)
+    permissions += needs.of_the_setup_hook(wanted.namespace)
+    reviews = await asyncio.gather(*(_review_access(cluster, slots, right) for right in permissions))
     facts = replace(
         facts,
-        rights=dict(zip(rights, reviews, strict=True)),
-        breaker=await read(lambda: breaker_record(cluster, wanted.namespace)) if ours else {},
+        rights=dict(zip(permissions, reviews, strict=True)),
+        breaker=await read(lambda: breaker_record(cluster, wanted.namespace)) if installed else {},
     )
     if wanted.token is not None:
         token = wanted.token
-        facts = replace(facts, token=await read(lambda: _token(cluster, token)))
-    if ours:
+        facts = replace(facts, token=await read(lambda: _review_token(cluster, token)))
+    if installed:
         service = await read(lambda: cluster.get(kinds.SERVICE, wanted.namespace, "gateway"))
         gateway = wanted.gateway_url or gateway_url(wanted.namespace, facts.of(kinds.DEPLOYMENT), service)
         facts = replace(
@@ -89,34 +91,34 @@ async def gather(cluster: Cluster, web: Reach, now: Callable[[], datetime], want
     return await monitoring.look(facts, cluster, web, wanted)
 
 
-async def _who(cluster: Cluster) -> tuple[str | Unread, datetime | None]:
+async def _identify_caller(cluster: Cluster) -> tuple[str | Unread, datetime | None]:
     try:
-        found = await whoami(cluster)
+        identity = await whoami(cluster)
     except ClusterError as error:
         if error.status == 0 or error.status >= 500:
             raise
         return Unread(str(error)), None
-    return found.username or Unread("the answer names no user"), found.server_time
+    return identity.username or Unread("the response has no user name"), identity.server_time
 
 
-async def _allowed(cluster: Cluster, slots: asyncio.Semaphore, right: Right) -> bool | Unread:
-    resource, _, subresource = right.resource.partition("/")
+async def _review_access(cluster: Cluster, slots: asyncio.Semaphore, permission: Right) -> bool | Unread:
+    resource, _, subresource = permission.resource.partition("/")
     plural, _, group = resource.partition(".")
-    attributes = {"verb": right.verb, "group": group, "resource": plural, "subresource": subresource}
-    if right.namespace is not None:
-        attributes["namespace"] = right.namespace
-    kind = kinds.SUBJECT_ACCESS_REVIEW if right.user else kinds.SELF_SUBJECT_ACCESS_REVIEW
+    attributes = {"verb": permission.verb, "group": group, "resource": plural, "subresource": subresource}
+    if permission.namespace is not None:
+        attributes["namespace"] = permission.namespace
+    kind = kinds.SUBJECT_ACCESS_REVIEW if permission.user else kinds.SELF_SUBJECT_ACCESS_REVIEW
     spec: dict[str, Any] = {"resourceAttributes": attributes}
-    if right.user:
-        _, _, namespace, _ = right.user.split(":")
+    if permission.user:
+        _, _, namespace, _ = permission.user.split(":")
         groups = ["system:serviceaccounts", f"system:serviceaccounts:{namespace}", "system:authenticated"]
-        spec |= {"user": right.user, "groups": groups}
+        spec |= {"user": permission.user, "groups": groups}
     async with slots:
-        answer = await read(lambda: cluster.create(kind, None, kind.body(spec=spec)))
-    return answer if isinstance(answer, Unread) else (answer.get("status") or {}).get("allowed") is True
+        review = await read(lambda: cluster.create(kind, None, kind.body(spec=spec)))
+    return review if isinstance(review, Unread) else (review.get("status") or {}).get("allowed") is True
 
 
-async def _token(cluster: Cluster, token: str) -> Token:
+async def _review_token(cluster: Cluster, token: str) -> Token:
     review = kinds.TOKEN_REVIEW.body(spec={"token": token})
     status = (await cluster.create(kinds.TOKEN_REVIEW, None, review)).get("status") or {}
     if status.get("authenticated") is not True:
@@ -124,12 +126,12 @@ async def _token(cluster: Cluster, token: str) -> Token:
     user = status.get("user") or {}
     attributes = {"verb": "create", "group": kinds.INCIDENT.group, "resource": kinds.INCIDENT.plural}
     spec = {"resourceAttributes": attributes, "user": user.get("username", ""), "groups": user.get("groups") or []}
-    answer = await cluster.create(kinds.SUBJECT_ACCESS_REVIEW, None, kinds.SUBJECT_ACCESS_REVIEW.body(spec=spec))
-    return Token(str(user.get("username", "")), (answer.get("status") or {}).get("allowed") is True)
+    access_review = await cluster.create(kinds.SUBJECT_ACCESS_REVIEW, None, kinds.SUBJECT_ACCESS_REVIEW.body(spec=spec))
+    return Token(str(user.get("username", "")), (access_review.get("status") or {}).get("allowed") is True)
 
 
 def gateway_url(namespace: str, deployments: Sequence[Object] | Unread, service: Object | Unread) -> str:
-    """Where the gateway's Service is, by HTTPS when its process was given a certificate."""
+    """Return the URL of the gateway's Service, using HTTPS if the gateway has a certificate."""
     scheme = "https" if told(deployments, _GATEWAY_CERTIFICATE) else "http"
     ports = [] if isinstance(service, Unread) else (service.get("spec") or {}).get("ports") or []
     port = ports[0].get("port") if ports else None

@@ -1,4 +1,4 @@
-"""What was installed: does every part run, count and stay within its rights?"""
+"""Check the health, keys and permissions of the installed components."""
 
 from __future__ import annotations
 
@@ -27,146 +27,159 @@ from incident_commander.runtime.lease import kept
 
 _EXPIRES_SOON = timedelta(days=30)
 _LEASE_GRACE = timedelta(seconds=30)
-"""Over the Lease's own duration, for clocks that differ."""
+"""Added to the Lease duration to allow for clock skew."""
 
 
 def processes(facts: Facts) -> Iterator[Finding]:
-    """Every part renews a Lease while it works; where Deployments are there, their Pods are counted too."""
+    """Check that the Deployments are ready and that every component renews its Lease."""
     deployments, leases = facts.of(kinds.DEPLOYMENT), facts.of(kinds.LEASE)
     if isinstance(deployments, Unread):
-        yield unknown("Deployments", deployments.why, f"ask for `list` on deployments in {facts.namespace}")
+        yield unknown("Deployments", deployments.why, f"request `list` permission on deployments in {facts.namespace}")
     else:
-        short = [d for d in deployments if _ready(d) < _wanted(d)]
-        names = ", ".join(f"{d['metadata']['name']} ({_ready(d)}/{_wanted(d)})" for d in short)
-        if short:
+        unready = [d for d in deployments if _ready_replicas(d) < _desired_replicas(d)]
+        names = ", ".join(f"{d['metadata']['name']} ({_ready_replicas(d)}/{_desired_replicas(d)})" for d in unready)
+        if unready:
             yield fail("Deployments", f"not ready: {names}", f"kubectl describe pods -n {facts.namespace}")
         elif deployments:
             yield ok("Deployments", f"all {len(deployments)} are ready")
     if isinstance(leases, Unread):
-        yield unknown("Heartbeats", leases.why, f"ask for `list` on leases in {facts.namespace}")
+        yield unknown("Heartbeats", leases.why, f"request `list` permission on leases in {facts.namespace}")
         return
     expected = ["coordinator", "executor", *(f"agent-{role}" for role in ROLES)]
     at = facts.server_time or facts.now
-    beating = {lease["metadata"]["name"]: kept(lease, at, _LEASE_GRACE) for lease in leases}
-    silent = [name for name in expected if not beating.get(name)]
-    if silent:
+    renewed = {lease["metadata"]["name"]: kept(lease, at, _LEASE_GRACE) for lease in leases}
+    expired = [name for name in expected if not renewed.get(name)]
+    if expired:
         yield fail(
             "Heartbeats",
-            f"none from: {', '.join(silent)}",
-            f"look at their logs: kubectl logs deployment/{silent[0]} -n {facts.namespace}",
+            f"no heartbeat from: {', '.join(expired)}",
+            f"check the logs: kubectl logs deployment/{expired[0]} -n {facts.namespace}",
         )
     else:
         yield ok("Heartbeats", f"coordinator, executor and {len(ROLES)} agents hold their Leases")
 
 
 def agents(facts: Facts) -> Iterator[Finding]:
-    """Keys that count, and enough of them for a quorum."""
-    found = facts.of(kinds.AGENT)
-    if isinstance(found, Unread):
-        yield unknown("Agents", found.why, "ask for `list` on agents.incidentcommander.io")
+    """Check that enough agents have valid keys to form a quorum."""
+    stored = facts.of(kinds.AGENT)
+    if isinstance(stored, Unread):
+        yield unknown("Agents", stored.why, "request `list` permission on agents.incidentcommander.io")
         return
-    read, broken = _parsed(found)
-    if broken:
-        yield fail("Agents", f"not readable: {', '.join(broken)}", "kubectl get agents -o yaml; correct the field")
-    members = members_of(read, facts.now)
-    away = [a.metadata.name for a in read if is_quarantined(a, facts.now)]
-    silenced = sorted({m.agent for m in members} & {*away, *_keys_in_use(facts, read)[0]})
+    parsed, invalid = _parse_agents(stored)
+    if invalid:
+        yield fail(
+            "Agents", f"invalid Agent resources: {', '.join(invalid)}", "kubectl get agents -o yaml; correct the field"
+        )
+    members = members_of(parsed, facts.now)
+    quarantined = [a.metadata.name for a in parsed if is_quarantined(a, facts.now)]
+    excluded = sorted({m.agent for m in members} & {*quarantined, *_inspect_signing_keys(facts, parsed)[0]})
     roles = {str(member.role) for member in members}
     if len(members) < MIN_MEMBERS:
         yield fail(
             "Quorum",
-            f"{len(members)} agents have a key that counts now; {MIN_MEMBERS} are needed",
+            f"{len(members)} agents have a valid key; {MIN_MEMBERS} are needed",
             "no plan can be certified: renew or add keys (docs/keys.md)",
         )
-    elif silenced:
-        can, needed = len(members) - len(silenced), quorum(len(members))
-        said = warn if can >= needed else fail
-        yield said(
+    elif excluded:
+        eligible, needed = len(members) - len(excluded), quorum(len(members))
+        make_finding = warn if eligible >= needed else fail
+        yield make_finding(
             "Quorum",
-            f"{needed} of {len(members)} agents decide, and {can} can: the votes of {', '.join(silenced)} do not count",
-            "see Keys and Quarantine" if can >= needed else "no plan can be certified: see Keys and Quarantine",
+            f"quorum is {needed} of {len(members)} agents, and {eligible} can vote: votes from {', '.join(excluded)} "
+            "are ignored",
+            "see Keys and Quarantine" if eligible >= needed else "no plan can be certified: see Keys and Quarantine",
         )
     elif set(ROLES) - roles:
         yield warn(
             "Quorum",
-            f"{quorum(len(members))} of {len(members)} decide; no agent is {', '.join(sorted(set(ROLES) - roles))}",
-            "each role asks a question of its own: install the missing agents",
+            f"quorum is {quorum(len(members))} of {len(members)} agents; missing roles: "
+            f"{', '.join(sorted(set(ROLES) - roles))}",
+            "install the missing agents: each role checks a different risk",
         )
     else:
-        yield ok("Quorum", f"{quorum(len(members))} of {len(members)} agents decide, in all six roles")
-    if away:
+        yield ok("Quorum", f"quorum is {quorum(len(members))} of {len(members)} agents; all six roles are present")
+    if quarantined:
         yield fail(
             "Quarantine",
-            f"{', '.join(away)} lost the vote for provable misbehaviour",
-            f"read the proof: kubectl get agent {away[0]} -o yaml; then rotate its key and clear status.quarantine",
+            f"quarantined for misbehaviour and unable to vote: {', '.join(quarantined)}",
+            f"review the evidence: kubectl get agent {quarantined[0]} -o yaml; then rotate its key and clear "
+            "status.quarantine",
         )
-    last = {a.metadata.name: max(key.not_after for key in a.spec.public_keys) for a in read}
-    soon = [name for name, ends in last.items() if ends <= facts.now + _EXPIRES_SOON]
-    if soon and len(members) >= MIN_MEMBERS:
-        yield warn("Keys", f"run out within 30 days: {', '.join(soon)}", "rotate them (docs/keys.md)")
+    expiries = {a.metadata.name: max(key.not_after for key in a.spec.public_keys) for a in parsed}
+    expiring = [name for name, expiry in expiries.items() if expiry <= facts.now + _EXPIRES_SOON]
+    if expiring and len(members) >= MIN_MEMBERS:
+        yield warn("Keys", f"keys expire within 30 days: {', '.join(expiring)}", "rotate them (docs/keys.md)")
 
 
 def signing(facts: Facts) -> Iterator[Finding]:
-    """An agent whose process signs with a key that does not count has no say, however well it seems to work."""
-    found, leases = facts.of(kinds.AGENT), facts.of(kinds.LEASE)
-    if isinstance(found, Unread) or isinstance(leases, Unread):
-        return  # said by the checks of agents and heartbeats
-    useless, untold, checked = _keys_in_use(facts, _parsed(found)[0])
-    if useless:
-        signed = ", ".join(f"{name} (signs with {key_id[:12]})" for name, key_id in useless.items())
-        first, *others = useless
+    """Check that each running agent signs with a valid key. Otherwise it looks healthy but its votes are ignored."""
+    stored, leases = facts.of(kinds.AGENT), facts.of(kinds.LEASE)
+    if isinstance(stored, Unread) or isinstance(leases, Unread):
+        return  # Reported by the Agents and Heartbeats checks.
+    invalid, unreported, checked = _inspect_signing_keys(facts, _parse_agents(stored)[0])
+    if invalid:
+        signed = ", ".join(f"{name} (signs with {key_id[:12]})" for name, key_id in invalid.items())
+        first, *others = invalid
         yield fail(
             "Keys",
-            f"votes count for nothing, the key is not one of the Agent's that count now: {signed}",
+            f"votes are ignored because the signing key is not valid for the Agent: {signed}",
             f"incident-commander keys rotate {first} -n {facts.namespace}"
             + (f"; then the same for {', '.join(others)}" if others else ""),
         )
-    if untold:
+    if unreported:
         yield unknown(
             "Keys",
-            f"not configured which key signs: {', '.join(untold)}",
-            f"its Lease lacks {ANNOTATION_KEY_ID}: let it run this version (upgrade the release)",
+            f"unknown signing key: {', '.join(unreported)}",
+            f"the agent's Lease lacks {ANNOTATION_KEY_ID}: upgrade the release to this version",
         )
-    if checked and not useless and not untold:
-        yield ok("Keys", f"{checked} agents sign with a key that counts")
+    if checked and not invalid and not unreported:
+        yield ok("Keys", f"{checked} agents sign with a valid key")
 
 
 def rights(facts: Facts) -> Iterator[Finding]:
-    """What each ServiceAccount must and must not be able to do."""
+    """Check each ServiceAccount for missing and excessive permissions."""
     hook = needs.of_the_setup_hook(facts.namespace)
-    answers = {r: a for r, a in facts.rights.items() if r.user and r not in hook}
-    unread = next((a for a in answers.values() if isinstance(a, Unread)), None)
+    reviews = {r: a for r, a in facts.rights.items() if r.user and r not in hook}
+    unread = next((a for a in reviews.values() if isinstance(a, Unread)), None)
     if unread is not None:
-        yield unknown("RBAC", unread.why, "ask for `create` on subjectaccessreviews, or for system:auth-delegator")
+        yield unknown(
+            "RBAC",
+            unread.why,
+            "request `create` permission on subjectaccessreviews, or ClusterRole system:auth-delegator",
+        )
         return
     needed, forbidden = needs.needed(facts.namespace), needs.forbidden(facts.namespace)
     journaled = told(facts.of(kinds.DEPLOYMENT), "INCIDENT_COMMANDER_CHANGES_RESOURCES") or ""
     granted = needs.journal_permissions(facts.namespace, journaled)
-    needed += [right for right in forbidden if right in granted]
-    forbidden = [right for right in forbidden if right not in granted]
-    lacking = [f"{_short(r.user)}: {r.verb} {r.resource}" for r in needed if answers.get(r) is False]
-    beyond = [f"{_short(r.user)}: {r.verb} {r.resource}" for r in forbidden if answers.get(r) is True]
-    if lacking:
+    needed += [permission for permission in forbidden if permission in granted]
+    forbidden = [permission for permission in forbidden if permission not in granted]
+    missing = [f"{_service_account_name(r.user)}: {r.verb} {r.resource}" for r in needed if reviews.get(r) is False]
+    excessive = [f"{_service_account_name(r.user)}: {r.verb} {r.resource}" for r in forbidden if reviews.get(r) is True]
+    if missing:
         yield fail(
             "RBAC",
-            f"missing: {'; '.join(lacking[:4])}{_more(lacking)}",
+            f"missing: {'; '.join(missing[:4])}{_format_overflow(missing)}",
             "apply the roles again (upgrade the release)",
         )
-    if beyond:
+    if excessive:
         yield fail(
             "RBAC",
-            f"too much: {'; '.join(beyond[:4])}{_more(beyond)}",
-            "find the binding that grants it: kubectl get clusterrolebindings -o wide; nobody may decide and act",
+            f"excessive permissions: {'; '.join(excessive[:4])}{_format_overflow(excessive)}",
+            "remove the binding that grants them (kubectl get clusterrolebindings -o wide): no component may both "
+            "approve and apply a fix",
         )
-    if not lacking and not beyond:
-        yield ok("RBAC", f"{len(needed)} rights are there, {len(forbidden)} that must not be are not")
+    if not missing and not excessive:
+        yield ok(
+            "RBAC",
+            f"all {len(needed)} required permissions are granted, and all {len(forbidden)} forbidden ones are denied",
+        )
 
 
 def admission(facts: Facts) -> Iterator[Finding]:
-    """RBAC says which resources, admission policies say which fields."""
+    """Check that the admission policies, which restrict writes by field, are enforced."""
     bindings = facts.of(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
     if isinstance(bindings, Unread):
-        yield unknown("Admission", bindings.why, "ask for `list` on validatingadmissionpolicybindings")
+        yield unknown("Admission", bindings.why, "request `list` permission on validatingadmissionpolicybindings")
         return
     enforced = {
         policy_of(binding)
@@ -185,14 +198,14 @@ def admission(facts: Facts) -> Iterator[Finding]:
 
 
 def breaker(facts: Facts) -> Iterator[Finding]:
-    """Tripped: nothing is carried out until a person closes it."""
+    """Check for tripped circuit breakers, which block fixes until they are reset."""
     if isinstance(facts.breaker, Unread):
-        yield unknown("Breaker", facts.breaker.why, f"ask for `get` on configmaps in {facts.namespace}")
+        yield unknown("Breaker", facts.breaker.why, f"request `get` permission on configmaps in {facts.namespace}")
     elif facts.breaker.get("state") == "Tripped":
         yield fail(
             "Breaker",
             f"tripped at {facts.breaker.get('trippedAt', 'an unknown time')}: {facts.breaker.get('reason', '')}",
-            "look at the Incidents named, then: incident-commander breaker reset --reason ...",
+            "review the failed fixes, then: incident-commander breaker reset --reason ...",
         )
     elif namespaces := list_tripped_namespaces(parse_breaker(facts.breaker)):
         yield warn(
@@ -221,51 +234,51 @@ CHECKS = (
 )
 
 
-def _parsed(items: Sequence[Object]) -> tuple[list[Agent], list[str]]:
-    read, broken = [], []
+def _parse_agents(items: Sequence[Object]) -> tuple[list[Agent], list[str]]:
+    parsed, invalid = [], []
     for item in items:
         try:
-            read.append(Agent.model_validate(item))
+            parsed.append(Agent.model_validate(item))
         except ValidationError:
-            broken.append(str((item.get("metadata") or {}).get("name", "?")))
-    return read, broken
+            invalid.append(str((item.get("metadata") or {}).get("name", "?")))
+    return parsed, invalid
 
 
-def _keys_in_use(facts: Facts, agents: Sequence[Agent]) -> tuple[dict[str, str], list[str], int]:
-    """Of the agents at work: those that sign with a key that does not count, and it; those not told; how many."""
+def _inspect_signing_keys(facts: Facts, agents: Sequence[Agent]) -> tuple[dict[str, str], list[str], int]:
+    """Return the running agents' invalid keys by agent, the agents that report no key, and the number checked."""
     leases = facts.of(kinds.LEASE)
     at = facts.server_time or facts.now
-    beating = {
+    active_leases = {
         str(x["metadata"]["name"]): x
         for x in ([] if isinstance(leases, Unread) else leases)
         if kept(x, at, _LEASE_GRACE)
     }
-    useless, untold, checked = {}, [], 0
+    invalid, unreported, checked = {}, [], 0
     for agent in agents:
         name = agent.metadata.name
-        lease = beating.get(f"agent-{name}")
+        lease = active_leases.get(f"agent-{name}")
         if lease is None:
             continue
         checked += 1
         key_id = str((lease["metadata"].get("annotations") or {}).get(ANNOTATION_KEY_ID) or "")
         if not key_id:
-            untold.append(name)
+            unreported.append(name)
         elif not any(key.key_id == key_id and key_counts(key, facts.now) for key in agent.spec.public_keys):
-            useless[name] = key_id
-    return useless, untold, checked
+            invalid[name] = key_id
+    return invalid, unreported, checked
 
 
-def _ready(deployment: Object) -> int:
+def _ready_replicas(deployment: Object) -> int:
     return int((deployment.get("status") or {}).get("readyReplicas") or 0)
 
 
-def _wanted(deployment: Object) -> int:
+def _desired_replicas(deployment: Object) -> int:
     return int((deployment.get("spec") or {}).get("replicas", 1))
 
 
-def _short(user: str) -> str:
+def _service_account_name(user: str) -> str:
     return user.rpartition(":")[2]
 
 
-def _more(items: Sequence[str]) -> str:
+def _format_overflow(items: Sequence[str]) -> str:
     return f" and {len(items) - 4} more" if len(items) > 4 else ""

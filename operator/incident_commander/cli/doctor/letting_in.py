@@ -1,4 +1,4 @@
-"""Whether the NetworkPolicies beside a pod let another pod reach it."""
+"""Evaluate whether NetworkPolicies allow ingress to a pod."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from incident_commander.ports import Object
 
 
 def keeping_out(policies: Sequence[Object], pod: Object, caller: Mapping[str, str], home: Object) -> str:
-    """The policy that lets in chosen others only; empty when the caller gets in.
+    """Return the name of a NetworkPolicy that blocks the caller, or an empty string.
 
-    ``caller``: the labels of its pod; ``home``: its namespace. Ports and addresses are taken for the right ones, so as
-    not to accuse wrongly.
+    ``caller`` is the client pod's labels and ``home`` its Namespace. Ports and IP blocks are assumed to match, to avoid
+    false positives.
     """
     labels = fields.strings(pod, "metadata", "labels")
     applied = [
@@ -23,21 +23,26 @@ def keeping_out(policies: Sequence[Object], pod: Object, caller: Mapping[str, st
         and matches_selector(labels, fields.mapping(policy, "spec", "podSelector"))
     ]
     rules = [(policy, rule) for policy in applied for rule in fields.items(policy, "spec", "ingress")]
-    if not applied or any(_admits(policy, rule, dict(caller), home) for policy, rule in rules):
+    if not applied or any(_allows_caller(policy, rule, dict(caller), home) for policy, rule in rules):
         return ""
     return fields.name(applied[0])
 
 
-def _admits(policy: Object, rule: Object, caller: dict[str, str], home: Object) -> bool:
+def _allows_caller(policy: Object, rule: Object, caller: dict[str, str], caller_namespace: Object) -> bool:
     peers = fields.items(rule, "from")
     return not peers or any(
         "ipBlock" in peer
-        or (_from(policy, peer, home) and matches_selector(caller, fields.mapping(peer, "podSelector")))
+        or (
+            _matches_namespace(policy, peer, caller_namespace)
+            and matches_selector(caller, fields.mapping(peer, "podSelector"))
+        )
         for peer in peers
     )
 
 
-def _from(policy: Object, peer: Object, home: Object) -> bool:
+def _matches_namespace(policy: Object, peer: Object, caller_namespace: Object) -> bool:
     if "namespaceSelector" in peer:
-        return matches_selector(fields.strings(home, "metadata", "labels"), fields.mapping(peer, "namespaceSelector"))
-    return fields.namespace(policy) == fields.name(home)
+        return matches_selector(
+            fields.strings(caller_namespace, "metadata", "labels"), fields.mapping(peer, "namespaceSelector")
+        )
+    return fields.namespace(policy) == fields.name(caller_namespace)

@@ -1,4 +1,4 @@
-"""What the operator's own processes send to Prometheus, as far as we may read it: headers, a token, a CA to trust."""
+"""Read the headers, token and CA that the operator uses for Prometheus."""
 
 from __future__ import annotations
 
@@ -26,42 +26,47 @@ _HEADERS, _HEADERS_FILE, _TOKEN_FILE, _CA_FILE = (
 async def access(
     cluster: Cluster, deployments: Sequence[Object] | Unread, namespace: str, *, secret: bool
 ) -> PrometheusAccess:
-    """Headers as its Deployments are told them; with ``secret`` what their Secrets hold as well."""
-    headers = _named((told(deployments, _HEADERS) or "").split(","), "=")
+    """Return the Prometheus headers set in the Deployments and, if ``secret`` is set, the credentials from Secrets."""
+    headers = _parse_pairs((told(deployments, _HEADERS) or "").split(","), "=")
 
     async def content(setting: str) -> str:
         for pod, path in telling(deployments, setting) if secret else ():
-            if found := await mounted(cluster, pod, path, namespace):
-                return found
+            if text := await mounted(cluster, pod, path, namespace):
+                return text
         return ""
 
-    headers |= _named((await content(_HEADERS_FILE)).splitlines(), ":")
+    headers |= _parse_pairs((await content(_HEADERS_FILE)).splitlines(), ":")
     if token := await content(_TOKEN_FILE):
         headers["Authorization"] = f"Bearer {token}"
     return PrometheusAccess(headers=headers, ca=await content(_CA_FILE))
 
 
 def own_access() -> PrometheusAccess | None:
-    """As the environment of who runs the doctor says; None: it says nothing."""
+    """Return the caller's Prometheus credentials from the environment, or None."""
     token, ca, file = (
-        Path(name) if (name := os.environ.get(one)) else None for one in (_TOKEN_FILE, _CA_FILE, _HEADERS_FILE)
+        Path(name) if (name := os.environ.get(variable)) else None
+        for variable in (_TOKEN_FILE, _CA_FILE, _HEADERS_FILE)
     )
-    found = PrometheusAccess(token, ca, _named(os.environ.get(_HEADERS, "").split(","), "="), file)
-    return found if found != PrometheusAccess() else None
+    credentials = PrometheusAccess(token, ca, _parse_pairs(os.environ.get(_HEADERS, "").split(","), "="), file)
+    return credentials if credentials != PrometheusAccess() else None
 
 
 def cluster_labels(deployments: Sequence[Object] | Unread) -> dict[str, str]:
-    """Those that the operator adds to each query."""
+    """Return the labels that the operator adds to each query."""
     shared = told(deployments, f"{PREFIX}PROMETHEUS_SHARED") != "false"
-    return _named((told(deployments, f"{PREFIX}CLUSTER_LABELS") or "").split(","), "=") if shared else {}
+    return _parse_pairs((told(deployments, f"{PREFIX}CLUSTER_LABELS") or "").split(","), "=") if shared else {}
 
 
-def _named(entries: Iterable[str], sign: str) -> dict[str, str]:
-    return {name.strip(): value.strip() for name, found, value in (one.partition(sign) for one in entries) if found}
+def _parse_pairs(entries: Iterable[str], separator: str) -> dict[str, str]:
+    return {
+        name.strip(): value.strip()
+        for name, matched, value in (entry.partition(separator) for entry in entries)
+        if matched
+    }
 
 
 async def mounted(cluster: Cluster, pod: dict[str, Any], path: str, namespace: str) -> str:
-    """What a pod reads in a file of a Secret; empty where it is none, or may not be read."""
+    """Return the content of a file that the pod mounts from a Secret, or an empty string if it is unavailable."""
     folder, _, file = path.rpartition("/")
     mounts = [
         mount for container in fields.items(pod, "containers") for mount in fields.items(container, "volumeMounts")

@@ -1,4 +1,4 @@
-"""Language models: are they there, and may they be used? No question is sent to any."""
+"""Check that the configured language models are available, without sending prompts."""
 
 from __future__ import annotations
 
@@ -24,108 +24,116 @@ if TYPE_CHECKING:
 
 _CHECK = "Language models"
 _CONFIG_MAP, _FILE = "language-models", "language-models.yaml"
-_ELSEWHERE = "AWS_ENDPOINT_URL_BEDROCK"
-"""By which the SDK finds the service that knows of models; a model's ``url`` is that of ``bedrock-runtime``."""
+_ENDPOINT_VARIABLE = "AWS_ENDPOINT_URL_BEDROCK"
+"""The SDK's override for the Bedrock control plane. A model's ``url`` points to ``bedrock-runtime`` instead."""
 _GUARDRAIL = "(guardrail)"
 """The key of the guardrail's finding, which cannot be a model's name."""
-_SOON = timedelta(days=90)
-_PAGE = "docs/aws.md has the rights"
-_WORDS = {
+_END_OF_LIFE_WARNING = timedelta(days=90)
+_IAM_HINT = "see docs/aws.md for the IAM permissions"
+_AWS_ERROR_MESSAGES = {
     "NoCredentialsError": (
-        "no credentials for AWS are found here",
-        "log in to AWS, or call doctor in the coordinator's pod, which has a role",
+        "no local AWS credentials found",
+        "log in to AWS, or run doctor in the coordinator's pod, which has an IAM role",
     ),
-    "ProfileNotFound": ("its profile is not in ~/.aws here", "call doctor in the coordinator's pod"),
-    "AccessDeniedException": ("these credentials may not look", f"allow bedrock:GetFoundationModel; {_PAGE}"),
-    "ExpiredTokenException": ("the credentials for AWS that are found here are over", "log in to AWS again"),
-    "UnrecognizedClientException": ("AWS does not know the credentials that are found here", "log in to AWS again"),
+    "ProfileNotFound": ("the AWS profile is not in ~/.aws", "run doctor in the coordinator's pod"),
+    "AccessDeniedException": ("access denied", f"allow bedrock:GetFoundationModel; {_IAM_HINT}"),
+    "ExpiredTokenException": ("the local AWS credentials have expired", "log in to AWS again"),
+    "UnrecognizedClientException": ("AWS does not recognise the local credentials", "log in to AWS again"),
 }
 
 
 async def look(
     cluster: Cluster, web: Reach, deployments: Sequence[Object] | Unread, facts: Facts
 ) -> Mapping[str, Finding] | Unread:
-    """What is to be said of each model, by its name; nothing where none is configured. Raises no errors."""
+    """Return a finding for each configured model, by name. Never raises."""
     if told(deployments, "INCIDENT_COMMANDER_LANGUAGE_MODELS_FILE") is None:
         return {}
     stored = await read(lambda: cluster.get(kinds.CONFIG_MAP, facts.namespace, _CONFIG_MAP))
     if isinstance(stored, Unread):
         return stored
-    # Who has no models need not load what they take.
+    # Imported late, because most installations have no models.
     from incident_commander.adapters.options import NotInstalled
     from incident_commander.runtime.drivers import read_yaml
     from incident_commander.runtime.language_models import products, understood
 
-    found: Mapping[str, Configured[LanguageModel]] = {}
-    trouble = {}
+    models: Mapping[str, Configured[LanguageModel]] = {}
+    general_findings = {}
     try:
         configured = read_yaml(fields.text(stored, "data", _FILE))
-        found = products(configured)
+        models = products(configured)
         understood(_without_files(configured))
         if guardrail := configured.get("guardrail"):
-            trouble[_GUARDRAIL] = await _check_guardrail({key: value for key, value in guardrail.items() if value})
+            general_findings[_GUARDRAIL] = await _check_guardrail(
+                {key: value for key, value in guardrail.items() if value}
+            )
     except ConfigurationError as error:
         if not isinstance(error.__cause__, NotInstalled):
-            advice = "mend `languageModels` in the chart's values; docs/language-models.md has examples"
-            trouble[""] = warn(_CHECK, f"none is asked, and Incidents go on without: {error}", advice)
-    found = {name: one for name, one in found.items() if one.options.keys() >= {*one.driver.needs}}
-    judged = await asyncio.gather(
-        *(_judged(name, one.driver.name, one.options, web, facts) for name, one in found.items())
+            advice = "fix `languageModels` in the chart's values; docs/language-models.md has examples"
+            general_findings[""] = warn(
+                _CHECK, f"invalid configuration, so Incidents are handled without models: {error}", advice
+            )
+    models = {name: model for name, model in models.items() if model.options.keys() >= {*model.driver.needs}}
+    model_findings = await asyncio.gather(
+        *(_check_model(name, model.driver.name, model.options, web, facts) for name, model in models.items())
     )
-    return trouble | dict(zip(found, judged, strict=True))
+    return general_findings | dict(zip(models, model_findings, strict=True))
 
 
 def _without_files(configured: object) -> Any:
-    """Secrets are in the pod only."""
+    """Remove the ``*File`` options, whose Secrets are mounted only in the pod."""
     if not isinstance(configured, Mapping):
         return configured
-    kept = {key: value for key, value in configured.items() if not str(key).endswith("File")}
-    return {key: _without_files(value) for key, value in kept.items()}
+    options = {key: value for key, value in configured.items() if not str(key).endswith("File")}
+    return {key: _without_files(value) for key, value in options.items()}
 
 
 def language_models(facts: Facts) -> Iterator[Finding]:
-    """Can those be asked that somebody named?"""
+    """Yield the findings for the configured language models."""
     if isinstance(facts.language_models, Unread):
-        yield skipped(_CHECK, facts.language_models.why, f"ask for `get` on configmaps in {facts.namespace}")
+        yield skipped(_CHECK, facts.language_models.why, f"request `get` permission on configmaps in {facts.namespace}")
     else:
         yield from facts.language_models.values()
 
 
-async def _judged(name: str, type_: str, options: Options, web: Reach, facts: Facts) -> Finding:
+async def _check_model(name: str, type_: str, options: Options, web: Reach, facts: Facts) -> Finding:
     if type_ in ("bedrock", "bedrock-embeddings"):
-        return await _of_bedrock(name, options, facts)
+        return await _check_bedrock_model(name, options, facts)
     if type_ in ("openai-compatible", "openai-embeddings"):
-        return await _of_a_server(name, options, web)
-    return skipped(_CHECK, f"{name}: {type_} cannot be looked at without a question", _PAGE)
+        return await _check_openai_server(name, options, web)
+    return skipped(_CHECK, f"{name}: {type_} cannot be checked without sending a prompt", _IAM_HINT)
 
 
-async def _of_bedrock(name: str, options: Options, facts: Facts) -> Finding:
+async def _check_bedrock_model(name: str, options: Options, facts: Facts) -> Finding:
     from incident_commander.adapters import aws
     from incident_commander.adapters.llm.bedrock_standing import standing
     from incident_commander.adapters.options import installed
 
-    what = f"{name}: {options['model']} in {options['region']}"
-    if "url" in options and _ELSEWHERE not in os.environ:
-        why = f"{what}: its `url` answers questions, and not whether it may be used"
-        return skipped(_CHECK, why, f"name your endpoint of `bedrock` in {_ELSEWHERE}, and call doctor again")
+    label = f"{name}: {options['model']} in {options['region']}"
+    if "url" in options and _ENDPOINT_VARIABLE not in os.environ:
+        reason = f"{label}: `url` is an inference endpoint, which does not report model access"
+        return skipped(_CHECK, reason, f"set {_ENDPOINT_VARIABLE} to your `bedrock` endpoint and run doctor again")
     try:
         installed("botocore", "aws")
-        found = await standing(_usable(options))
+        status = await standing(_drop_missing_credentials(options))
     except ConfigurationError as error:
-        return skipped(_CHECK, f"{what}: {error}")
+        return skipped(_CHECK, f"{label}: {error}")
     except aws.ServiceError as error:
         if error.code in ("ResourceNotFoundException", "ValidationException"):
-            return fail(_CHECK, f"{what}: there is no such model", "take an ID or a profile that this region has")
-        why, advice = _WORDS.get(error.code, (str(error), f"call doctor in the coordinator's pod; {_PAGE}"))
-        return skipped(_CHECK, f"{what}: {why}", advice)
-    if found.obstacles:
-        return fail(_CHECK, f"{what}: {'; '.join(found.obstacles)}", "open the model once in the console of Bedrock")
-    until = f" until {found.ends:%Y-%m-%d}" if found.ends else ""
-    if found.ends is not None and found.ends <= facts.now:
-        return fail(_CHECK, f"{what}: it ended on {found.ends:%Y-%m-%d}", "choose another model")
-    if found.legacy or (found.ends is not None and found.ends - facts.now < _SOON):
-        return warn(_CHECK, f"{what}: it is a legacy model, and works{until or ' for a while'}", "choose another model")
-    return ok(_CHECK, f"{what}: it is there, and may be used{until}")
+            return fail(
+                _CHECK, f"{label}: model not found", "use a model ID or inference profile available in this region"
+            )
+        reason, advice = _AWS_ERROR_MESSAGES.get(
+            error.code, (str(error), f"run doctor in the coordinator's pod; {_IAM_HINT}")
+        )
+        return skipped(_CHECK, f"{label}: {reason}", advice)
+    if status.obstacles:
+        return fail(_CHECK, f"{label}: {'; '.join(status.obstacles)}", "open the model once in the Bedrock console")
+    until = f" until {status.ends:%Y-%m-%d}" if status.ends else ""
+    if status.ends is not None and status.ends <= facts.now:
+        return fail(_CHECK, f"{label}: reached end of life on {status.ends:%Y-%m-%d}", "choose another model")
+    if status.legacy or (status.ends is not None and status.ends - facts.now < _END_OF_LIFE_WARNING):
+        return warn(_CHECK, f"{label}: legacy model, available{until or ' for a limited time'}", "choose another model")
+    return ok(_CHECK, f"{label}: available{until}")
 
 
 async def _check_guardrail(options: Options) -> Finding:
@@ -134,7 +142,7 @@ async def _check_guardrail(options: Options) -> Finding:
     from incident_commander.adapters.llm.guardrails import BedrockGuardrail
 
     try:
-        await BedrockGuardrail(_usable(options)).objection("The pod is ready.", answer=False)
+        await BedrockGuardrail(_drop_missing_credentials(options)).objection("The pod is ready.", answer=False)
     except NotAnswered as error:
         advice = "run doctor in the coordinator's pod to test its role; see Guardrails in docs/aws.md"
         if isinstance(error.__cause__, aws.ServiceError) and error.__cause__.status:
@@ -143,28 +151,37 @@ async def _check_guardrail(options: Options) -> Finding:
     return ok(_CHECK, "the guardrail responds")
 
 
-def _usable(options: Options) -> Options:
-    """Without a file of credentials that is in the pod only."""
-    here = Path(options.get("credentialsFile", "")).is_file()
-    return options if here else {key: value for key, value in options.items() if key != "credentialsFile"}
+def _drop_missing_credentials(options: Options) -> Options:
+    """Drop ``credentialsFile`` if the file does not exist locally."""
+    exists = Path(options.get("credentialsFile", "")).is_file()
+    return options if exists else {key: value for key, value in options.items() if key != "credentialsFile"}
 
 
-async def _of_a_server(name: str, options: Options, web: Reach) -> Finding:
-    """https://platform.openai.com/docs/api-reference/models/list, which vLLM, Ollama and llama.cpp have, too."""
+async def _check_openai_server(name: str, options: Options, web: Reach) -> Finding:
+    """Check that an OpenAI-compatible server, such as vLLM, Ollama or llama.cpp, lists the model.
+
+    See https://platform.openai.com/docs/api-reference/models/list.
+    """
     base, separator, query = options.get("url", "").partition("?")
     url, model = f"{base.rstrip('/')}/models", options.get("model", "")
     try:
-        answer = await web.get(url + separator + query)
+        response = await web.get(url + separator + query)
     except Unavailable as error:
-        return skipped(_CHECK, f"{name}: it cannot be asked from here: {error}", "call doctor in the coordinator's pod")
-    if answer.status in (401, 403):
-        return ok(_CHECK, f"{name}: its server answers, and wants a key, which doctor does not send")
+        return skipped(_CHECK, f"{name}: unreachable from here: {error}", "run doctor in the coordinator's pod")
+    if response.status in (401, 403):
+        return ok(_CHECK, f"{name}: the server responds and requires an API key, which doctor does not send")
     try:
-        there = [str(one["id"]) for one in json.loads(answer.body)["data"]] if answer.status == 200 else []
+        available = [str(entry["id"]) for entry in json.loads(response.body)["data"]] if response.status == 200 else []
     except (ValueError, KeyError, TypeError):
-        there = []
-    if there and model not in there:
-        return warn(_CHECK, f"{name}: its server has no {model}; it has {', '.join(there[:5])}", "name one of these")
-    if not there:
-        return warn(_CHECK, f"{name}: {url} answers {answer.status}, and lists no models", "is `url` that of its API?")
-    return ok(_CHECK, f"{name}: its server has {model}")
+        available = []
+    if available and model not in available:
+        return warn(
+            _CHECK,
+            f"{name}: the server does not offer {model}; available: {', '.join(available[:5])}",
+            "configure one of these models",
+        )
+    if not available:
+        return warn(
+            _CHECK, f"{name}: {url} returned {response.status} and no models", "set `url` to the API's base URL"
+        )
+    return ok(_CHECK, f"{name}: the server offers {model}")

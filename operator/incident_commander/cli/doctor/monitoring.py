@@ -1,4 +1,4 @@
-"""Reads what there is of Prometheus and Alertmanager, from here and as the operator's own processes see it."""
+"""Collect the state of Prometheus and Alertmanager, directly and from the operator's metrics."""
 
 from __future__ import annotations
 
@@ -31,81 +31,89 @@ QUESTIONS: Mapping[str, str] = {
     "cAdvisor": 'count(container_memory_working_set_bytes{container!=""})',
     "own metrics": 'count(count by (__name__) ({__name__=~"incident_commander_.+"}))',
 }
-"""Asked of Prometheus; each answers one number, or nothing."""
+"""PromQL queries that each return at most one sample."""
 _TOKEN_FILE = "INCIDENT_COMMANDER_PROMETHEUS_TOKEN_FILE"
 _URL = "INCIDENT_COMMANDER_PROMETHEUS_URL"
-_OURS = "app.kubernetes.io/name=incident-commander,app.kubernetes.io/component notin (executor,gateway,setup,test)"
-"""The pods that ask Prometheus."""
-_ALERTMANAGERS = "app.kubernetes.io/name=alertmanager"
+_CLIENT_SELECTOR = (
+    "app.kubernetes.io/name=incident-commander,app.kubernetes.io/component notin (executor,gateway,setup,test)"
+)
+"""Selects the operator's pods that query Prometheus."""
+_ALERTMANAGER_SELECTOR = "app.kubernetes.io/name=alertmanager"
 _QUERIES = re.compile(
     rb'^incident_commander_prometheus_query_duration_seconds_count\{[^}]*result="(Answered|Failed)"[^}]*\} (\S+)$', re.M
 )
 
 
 async def look(facts: Facts, cluster: Cluster, web: Reach, wanted: Wanted) -> Facts:
-    """The facts, and these."""
+    """Return ``facts`` with the Prometheus and Alertmanager data added."""
     deployments = facts.of(kinds.DEPLOYMENT)
     configured = (told(deployments, _URL) or "").rstrip("/")
     url = (wanted.prometheus_url or configured).rstrip("/") or None
     if url is not None:
-        ours = url == configured
+        is_operator_url = url == configured
         secret = url.startswith("https:")
-        login = wanted.access or (await access(cluster, deployments, wanted.namespace, secret=secret) if ours else None)
+        login = wanted.access or (
+            await access(cluster, deployments, wanted.namespace, secret=secret) if is_operator_url else None
+        )
         labels = cluster_labels(deployments)
-        answers: dict[str, float | Unread | None] = {}
+        results: dict[str, float | Unread | None] = {}
         for name, query in QUESTIONS.items():
-            answers[name] = await read(partial(_number, web, url, narrowed(query, labels), login))
-            if isinstance(answers["reachable"], Unread):
+            results[name] = await read(partial(_query_scalar, web, url, narrowed(query, labels), login))
+            if isinstance(results["reachable"], Unread):
                 break
         facts = replace(
-            facts, prometheus=url, metrics=answers, cluster_labels=labels, around=await _around(cluster, url)
+            facts,
+            prometheus=url,
+            metrics=results,
+            cluster_labels=labels,
+            around=await _read_network_policies(cluster, url),
         )
-        if ours:
-            facts = replace(facts, queries=await read(partial(_queries, cluster, web, wanted.namespace)))
-    found: str | Unread | None = wanted.alertmanager_url
-    how = "which --alertmanager-url names"
-    if found is None and url is not None:
-        how = "which Prometheus sends to"
-        found = await read(partial(_alertmanager_of, web, url, login))
-    if isinstance(found, Unread):
-        how = "asked of Prometheus (/api/v1/alertmanagers)"
-        return replace(facts, alertmanager=found, alertmanager_found=how)
-    if found is not None:
-        named = found.rstrip("/")
-        pods = await read(partial(cluster.list, kinds.POD, labels=_ALERTMANAGERS))
+        if is_operator_url:
+            facts = replace(facts, queries=await read(partial(_count_operator_queries, cluster, web, wanted.namespace)))
+    alertmanager_url: str | Unread | None = wanted.alertmanager_url
+    source = "from --alertmanager-url"
+    if alertmanager_url is None and url is not None:
+        source = "discovered from Prometheus"
+        alertmanager_url = await read(partial(_discover_alertmanager, web, url, login))
+    if isinstance(alertmanager_url, Unread):
+        source = "discovery through Prometheus (/api/v1/alertmanagers)"
+        return replace(facts, alertmanager=alertmanager_url, alertmanager_found=source)
+    if alertmanager_url is not None:
+        base_url = alertmanager_url.rstrip("/")
+        pods = await read(partial(cluster.list, kinds.POD, labels=_ALERTMANAGER_SELECTOR))
         facts = replace(
             facts,
-            alertmanager=await read(partial(_routes, web, named)),
-            alertmanager_found=f"{named}, {how}",
+            alertmanager=await read(partial(_read_alertmanager_config, web, base_url)),
+            alertmanager_found=f"{base_url}, {source}",
             alertmanager_pods=() if isinstance(pods, Unread) else pods,
         )
     return facts
 
 
-async def _json(web: Reach, url: str, login: PrometheusAccess | None = None) -> Any:
-    reached = await web.get(url, login)
-    if reached.status in (401, 403):
-        how = f": {_TOKEN_FILE} names a token" if "/api/v1/" in url else ""
-        raise IncidentCommanderError(f"{url.partition('/api/')[0]} wants a login ({reached.status}){how}")
+async def _get_json(web: Reach, url: str, login: PrometheusAccess | None = None) -> Any:
+    response = await web.get(url, login)
+    if response.status in (401, 403):
+        hint = f": set {_TOKEN_FILE}" if "/api/v1/" in url else ""
+        raise IncidentCommanderError(f"{url.partition('/api/')[0]} requires authentication ({response.status}){hint}")
     try:
-        return json.loads(reached.body)
+        return json.loads(response.body)
     except ValueError:
-        raise IncidentCommanderError(f"{url} answers {reached.status}, and no JSON") from None
+        raise IncidentCommanderError(f"{url} returned {response.status} without a JSON body") from None
 
 
-async def _number(web: Reach, base: str, query: str, login: PrometheusAccess | None) -> float | None:
-    answer = await _json(web, f"{base}/api/v1/query?query={quote(query)}", login)
-    if not isinstance(answer, dict) or answer.get("status") != "success":
-        raise IncidentCommanderError(f"{base} is not a Prometheus, or refuses: {str(answer)[:200]}")
-    if gap := missing(answer):
-        raise IncidentCommanderError(f"the answer is not whole: {gap}")
-    result = (answer.get("data") or {}).get("result") or []
+async def _query_scalar(web: Reach, base: str, query: str, login: PrometheusAccess | None) -> float | None:
+    response = await _get_json(web, f"{base}/api/v1/query?query={quote(query)}", login)
+    if not isinstance(response, dict) or response.get("status") != "success":
+        raise IncidentCommanderError(f"{base} is not Prometheus or rejected the query: {str(response)[:200]}")
+    if gap := missing(response):
+        raise IncidentCommanderError(f"partial response: {gap}")
+    result = (response.get("data") or {}).get("result") or []
     return float(result[0]["value"][1]) if result else None
 
 
-async def _queries(cluster: Cluster, web: Reach, namespace: str) -> Queries:
-    """How the operator's own queries went since its processes began: it may reach what we do not, or not what we do."""
-    pods = await cluster.list(kinds.POD, namespace, labels=_OURS)
+async def _count_operator_queries(cluster: Cluster, web: Reach, namespace: str) -> Queries:
+    """Count the operator's successful and failed queries. Its network access may differ from doctor's."""
+    pods = await cluster.list(kinds.POD, namespace, labels=_CLIENT_SELECTOR)
     urls = [f"http://{fields.name(pod)}.{namespace}.pod:8081/metrics" for pod in pods]
     pages = await asyncio.gather(*(read(partial(web.get, url)) for url in urls))
     seen = [match for page in pages if not isinstance(page, Unread) for match in _QUERIES.findall(page.body)]
@@ -115,8 +123,8 @@ async def _queries(cluster: Cluster, web: Reach, namespace: str) -> Queries:
     return Queries(int(counts[b"Answered"]), int(counts[b"Failed"]))
 
 
-async def _around(cluster: Cluster, url: str) -> Around | None:
-    """Prometheus' pod and the NetworkPolicies beside it, where the URL is that of a Service."""
+async def _read_network_policies(cluster: Cluster, url: str) -> Around | None:
+    """Return a Prometheus pod and its namespace's NetworkPolicies, if the URL points to a Service."""
     name, namespace, *rest = [*(urlsplit(url).hostname or "").split("."), ""]
     if not namespace or rest[0] not in ("", "svc"):
         return None
@@ -132,21 +140,21 @@ async def _around(cluster: Cluster, url: str) -> Around | None:
     return Around(pods[0], policies)
 
 
-async def _alertmanager_of(web: Reach, prometheus: str, login: PrometheusAccess | None) -> str | None:
-    """The first Alertmanager that Prometheus sends to."""
-    answer = await _json(web, f"{prometheus}/api/v1/alertmanagers", login)
-    active = ((answer or {}).get("data") or {}).get("activeAlertmanagers") or []
-    urls = [str(one.get("url", "")).partition("/api/")[0] for one in active]
+async def _discover_alertmanager(web: Reach, prometheus: str, login: PrometheusAccess | None) -> str | None:
+    """Return the URL of the first active Alertmanager that Prometheus reports."""
+    response = await _get_json(web, f"{prometheus}/api/v1/alertmanagers", login)
+    active = ((response or {}).get("data") or {}).get("activeAlertmanagers") or []
+    urls = [str(alertmanager.get("url", "")).partition("/api/")[0] for alertmanager in active]
     return next((url for url in urls if url), None)
 
 
-async def _routes(web: Reach, base: str) -> Mapping[str, Any]:
-    status = await _json(web, f"{base}/api/v2/status")
+async def _read_alertmanager_config(web: Reach, base: str) -> Mapping[str, Any]:
+    status = await _get_json(web, f"{base}/api/v2/status")
     original = str(((status or {}).get("config") or {}).get("original"))
     try:
-        found = yaml.load(original, Loader=yaml.CSafeLoader)
+        config = yaml.load(original, Loader=yaml.CSafeLoader)
     except yaml.YAMLError:
-        found = None
-    if not isinstance(found, dict):
-        raise IncidentCommanderError(f"{base} shows no configuration that can be read")
-    return found
+        config = None
+    if not isinstance(config, dict):
+        raise IncidentCommanderError(f"{base} returned no valid Alertmanager configuration")
+    return config

@@ -1,4 +1,4 @@
-"""Which rights each identity must have, and must not have. Says what deploy/rbac grants, in few lines of each."""
+"""The required and forbidden permissions of each identity: a sample of the rules in deploy/rbac."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ INSTALLING: tuple[tuple[str, str], ...] = (
     ("create", "deployments.apps"),
     ("create", "secrets"),
 )
-"""What whoever installs must be allowed to do; a cluster-admin is."""
+"""The permissions needed to install the chart; cluster-admin has them all."""
 
 _NEEDED: dict[str, tuple[tuple[str, str], ...]] = {
     "gateway": (
@@ -48,18 +48,18 @@ _FORBIDDEN: dict[str, tuple[tuple[str, str], ...]] = {
 
 
 def installing(namespace: str) -> list[Right]:
-    """Of whoever asks."""
+    """Return the permissions that the caller needs to install the chart."""
     return [Right("", verb, resource, namespace) for verb, resource in INSTALLING]
 
 
 def needed(namespace: str) -> list[Right]:
-    """Of every ServiceAccount of the operator, anywhere in the cluster."""
-    return _of_all(namespace, _NEEDED)
+    """Return the cluster-wide permissions that the operator's ServiceAccounts need."""
+    return _expand_permissions(namespace, _NEEDED)
 
 
 def forbidden(namespace: str) -> list[Right]:
-    """What none of them may have: whoever has it can decide and act alone, or read what is secret."""
-    return _of_all(namespace, _FORBIDDEN)
+    """Return the permissions that would let one component bypass the quorum or read Secrets."""
+    return _expand_permissions(namespace, _FORBIDDEN)
 
 
 def journal_permissions(namespace: str, resources: str) -> list[Right]:
@@ -72,17 +72,17 @@ def journal_permissions(namespace: str, resources: str) -> list[Right]:
 
 
 def of_the_setup_hook(namespace: str) -> list[Right]:
-    """What the chart's hook may do while Helm runs it, and nobody of that name before and after."""
+    """Return the permissions that the setup hook may hold only while Helm runs it."""
     user = service_account(namespace, SETUP)
     return [Right(user, "create", "secrets", namespace), Right(user, "create", "agents.incidentcommander.io")]
 
 
 def service_account(namespace: str, name: str) -> str:
-    """Its user name."""
+    """Return a ServiceAccount's user name."""
     return f"system:serviceaccount:{namespace}:{name}"
 
 
-def _of_all(namespace: str, table: dict[str, tuple[tuple[str, str], ...]]) -> list[Right]:
+def _expand_permissions(namespace: str, table: dict[str, tuple[tuple[str, str], ...]]) -> list[Right]:
     names: Sequence[tuple[str, str]] = [(name, name) for name in ("gateway", "coordinator", "executor")]
     names = [*names, *((f"agent-{role}", "agent") for role in ROLES)]
     return [

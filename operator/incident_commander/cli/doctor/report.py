@@ -1,4 +1,4 @@
-"""Looks at a cluster, judges, and reports: the verdict, then what is to be mended, then what is well."""
+"""Run doctor's checks and print the verdict, the problems and the passed checks."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _STYLE = {
 
 
 def examine(facts: Facts) -> list[Finding]:
-    """All checks, in the order in which an alert meets what they look at."""
+    """Run the cluster, installation and monitoring checks."""
     checks = [*cluster_checks.CHECKS]
     if facts.installed:
         checks += install_checks.CHECKS
@@ -43,46 +43,48 @@ def examine(facts: Facts) -> list[Finding]:
 
 
 def healthy(findings: Sequence[Finding]) -> bool:
-    """Nothing failed, and nothing that was looked for could not be seen."""
+    """Return True if no check is FAIL or UNKNOWN."""
     return not any(f.verdict in (Verdict.FAIL, Verdict.UNKNOWN) for f in findings)
 
 
 def report(facts: Facts, findings: Sequence[Finding], *, wide: bool = False) -> RenderableType:
-    """For people, 80 columns wide. What is well is only named, unless it is to be ``wide``."""
+    """Render the findings, worst first. Passed checks are listed by name only, unless ``wide`` is set."""
     table = Table.grid(padding=(0, 2, 0, 0))
     table.add_column(no_wrap=True)
     table.add_column(overflow="fold")
     worst_first = list(Verdict)
-    well = [finding.check for finding in findings if finding.verdict is Verdict.OK and not wide]
+    passed = [finding.check for finding in findings if finding.verdict is Verdict.OK and not wide]
     for finding in sorted(findings, key=lambda f: worst_first.index(f.verdict)):
         if finding.verdict is Verdict.OK and not wide:
             continue
-        said = Text.assemble(styled(finding.check, "bold"), ": ", styled(finding.message))
+        text = Text.assemble(styled(finding.check, "bold"), ": ", styled(finding.message))
         if finding.advice:
-            said = Text("\n").join((said, Text.assemble(("→ ", "bold"), styled(finding.advice))))
-        table.add_row(Text(finding.verdict, style=_STYLE[finding.verdict]), said)
-    if well:
-        table.add_row(Text(Verdict.OK, style=_STYLE[Verdict.OK]), styled(f"{', '.join(well)} (-o wide says more)"))
-    return Group(_verdict(facts, findings), Text(""), table)
+            text = Text("\n").join((text, Text.assemble(("→ ", "bold"), styled(finding.advice))))
+        table.add_row(Text(finding.verdict, style=_STYLE[finding.verdict]), text)
+    if passed:
+        table.add_row(
+            Text(Verdict.OK, style=_STYLE[Verdict.OK]), styled(f"{', '.join(passed)} (-o wide shows details)")
+        )
+    return Group(_render_verdict(facts, findings), Text(""), table)
 
 
-def _verdict(facts: Facts, findings: Sequence[Finding]) -> Text:
+def _render_verdict(facts: Facts, findings: Sequence[Finding]) -> Text:
     counts = {verdict: sum(f.verdict is verdict for f in findings) for verdict in Verdict}
-    told = ", ".join(f"{count} {verdict.value}" for verdict, count in counts.items() if count)
+    summary = ", ".join(f"{count} {verdict.value}" for verdict, count in counts.items() if count)
     if not healthy(findings):
-        return Text.assemble(("Not ready", "bold red"), styled(f": {told}"))
+        return Text.assemble(("Not ready", "bold red"), styled(f": {summary}"))
     if not facts.installed:
-        return Text.assemble(("Ready to be installed", "bold green"), styled(f": {told}"))
-    return Text.assemble(("Healthy", "bold green"), styled(f": {told}"))
+        return Text.assemble(("Ready to be installed", "bold green"), styled(f": {summary}"))
+    return Text.assemble(("Healthy", "bold green"), styled(f": {summary}"))
 
 
 def examine_with(
     wanted: Wanted, kubeconfig: str | None, context: str | None, output: PageOutput, session: Session
 ) -> ExitCode:
-    """All checks of one cluster."""
+    """Connect to the cluster, run all checks and print the report."""
     try:
-        with Console(stderr=True).status("asking the API server, Prometheus and Alertmanager"):
-            facts = asyncio.run(_look(kubeconfig, context, wanted, session.now))
+        with Console(stderr=True).status("querying the API server, Prometheus and Alertmanager"):
+            facts = asyncio.run(_collect_facts(kubeconfig, context, wanted, session.now))
     except IncidentCommanderError as error:
         return fail(error, "examine the cluster", session.program)
     findings = examine(facts)
@@ -94,7 +96,7 @@ def examine_with(
     return ExitCode.DONE if healthy(findings) else ExitCode.NO
 
 
-async def _look(kubeconfig: str | None, context: str | None, wanted: Wanted, now: Any) -> Facts:
+async def _collect_facts(kubeconfig: str | None, context: str | None, wanted: Wanted, now: Any) -> Facts:
     agent = "incident-commander-doctor"
     transport = await Transport.connect(kubeconfig, context)
     try:

@@ -1,7 +1,7 @@
-"""Alertmanager's tree of routes: whether people are told as before of what the gateway is sent.
+"""Analyse how the gateway's route affects other receivers in Alertmanager's routing tree.
 
-Once a route has taken an alert, the receiver of the route above gets it no more, `continue` or not: only the routes
-that follow are asked (Alertmanager, dispatch/route.go).
+Once a child route matches, the parent's receiver no longer gets the alert, even with `continue`. Only later siblings
+are evaluated (Alertmanager, dispatch/route.go).
 """
 
 from __future__ import annotations
@@ -11,52 +11,60 @@ from dataclasses import dataclass
 from typing import Any
 
 _Route = Mapping[str, Any]
-_SIGNALS = ("Watchdog", "InfoInhibitor", "DeadMansSwitch")
+_META_ALERTS = ("Watchdog", "InfoInhibitor", "DeadMansSwitch")
 
 
 @dataclass(frozen=True, slots=True)
 class Placed:
-    """A route, the receiver of the one above it ("" at the top), and its siblings that are asked after it."""
+    """A route with its parent's receiver (empty at the root) and its later siblings."""
 
     route: _Route
     above: str
     after: Sequence[_Route]
     before: Sequence[tuple[_Route, str]] = ()
-    """The routes that are asked before it, on its level and above, each with its receiver."""
+    """The routes evaluated earlier at this level or above, each with its receiver."""
 
 
 def leading_to(receivers: Collection[str], top: _Route) -> list[Placed]:
-    """The routes that name one of the receivers, in the order in which they are asked."""
-    return [placed for placed in _placed(Placed(top, "", ()), "") if placed.route.get("receiver") in receivers]
+    """Return the routes to any of the receivers, in evaluation order."""
+    return [placed for placed in _walk_routes(Placed(top, "", ()), "") if placed.route.get("receiver") in receivers]
 
 
 def left_out(placed: Placed) -> str:
-    """The receiver that is told no more of what this route takes and no other does; empty when there is none."""
-    if not placed.above or any(_matchers(route) <= _matchers(placed.route) for route in placed.after):
+    """Return the parent's receiver if this route diverts alerts from it, or an empty string."""
+    if not placed.above or any(_collect_matchers(route) <= _collect_matchers(placed.route) for route in placed.after):
         return ""
     return placed.above
 
 
 def taken_before(placed: Placed, telling: Collection[str]) -> str:
-    """The first of these receivers that takes alerts before the route is asked; one for signals alone does no harm."""
+    """Return the first receiver in ``telling`` that intercepts alerts before this route, or an empty string.
+
+    Routes for meta-alerts such as Watchdog are ignored.
+    """
     for route, receiver in placed.before:
-        signals = any(signal in matcher and "!" not in matcher for matcher in _matchers(route) for signal in _SIGNALS)
+        signals = any(
+            signal in matcher and "!" not in matcher for matcher in _collect_matchers(route) for signal in _META_ALERTS
+        )
         if receiver in telling and not route.get("continue") and not signals:
             return receiver
     return ""
 
 
-def _placed(placed: Placed, above: str) -> Iterator[Placed]:
+def _walk_routes(placed: Placed, parent_receiver: str) -> Iterator[Placed]:
     yield placed
-    receiver = str(placed.route.get("receiver") or above)
+    receiver = str(placed.route.get("receiver") or parent_receiver)
     children = placed.route.get("routes") or []
     for number, child in enumerate(children, 1):
-        before = [*placed.before, *((one, str(one.get("receiver") or receiver)) for one in children[: number - 1])]
-        yield from _placed(Placed(child, receiver, children[number:], before), receiver)
+        before = [
+            *placed.before,
+            *((sibling, str(sibling.get("receiver") or receiver)) for sibling in children[: number - 1]),
+        ]
+        yield from _walk_routes(Placed(child, receiver, children[number:], before), receiver)
 
 
-def _matchers(route: _Route) -> frozenset[str]:
-    """What a route asks of an alert; one that asks for less takes all that the other does."""
+def _collect_matchers(route: _Route) -> frozenset[str]:
+    """Return a route's matchers, including the deprecated ``match`` and ``match_re``."""
     old = {
         f"{name}{sign}{value}"
         for key, sign in (("match", "="), ("match_re", "=~"))

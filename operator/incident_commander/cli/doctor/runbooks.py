@@ -1,4 +1,4 @@
-"""Can the runbooks of the cluster ever be planned?"""
+"""Validate the cluster's Runbooks."""
 
 from __future__ import annotations
 
@@ -15,22 +15,22 @@ from incident_commander.planning.step_parameters import wrong_parameters
 
 
 def runbooks(facts: Facts) -> Iterator[Finding]:
-    """Without them every plan is to call people."""
-    found = facts.of(kinds.RUNBOOK)
-    if isinstance(found, Unread):
-        yield unknown("Runbooks", found.why, "ask for `list` on runbooks.incidentcommander.io")
+    """Check each Runbook's schema, facts, parameters and verification queries."""
+    stored = facts.of(kinds.RUNBOOK)
+    if isinstance(stored, Unread):
+        yield unknown("Runbooks", stored.why, "request `list` permission on runbooks.incidentcommander.io")
         return
-    if not found:
+    if not stored:
         yield ok("Runbooks", "none in the cluster: the built-in ones are used")
         return
-    read, problems = runbooks_of(found)
+    parsed, problems = runbooks_of(stored)
     problems += [
-        problem for runbook in read for problem in (*unknown_facts(runbook, KNOWN), *wrong_parameters(runbook))
+        problem for runbook in parsed for problem in (*unknown_facts(runbook, KNOWN), *wrong_parameters(runbook))
     ]
-    unproven = [problem for runbook in read for problem in unmeasurable(runbook)]
+    query_problems = [problem for runbook in parsed for problem in unmeasurable(runbook)]
     for problem in problems:
-        yield fail("Runbooks", problem, "correct it: what cannot be read, known or done is never planned")
-    for problem in unproven:
-        yield fail("Runbooks", problem, "correct the query: a check that cannot be asked is Inconclusive")
-    if not problems and not unproven:
-        yield ok("Runbooks", f"{len(found)} in the cluster, all can be read")
+        yield fail("Runbooks", problem, "fix the Runbook: invalid Runbooks are never planned")
+    for problem in query_problems:
+        yield fail("Runbooks", problem, "fix the query, or the check will be Inconclusive")
+    if not problems and not query_problems:
+        yield ok("Runbooks", f"{len(stored)} in the cluster, all valid")

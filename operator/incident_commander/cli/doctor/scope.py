@@ -1,4 +1,4 @@
-"""What may be done at all, and where."""
+"""Check where the operator is allowed to make changes."""
 
 from __future__ import annotations
 
@@ -12,28 +12,28 @@ from incident_commander.evidence import fields
 from incident_commander.guards.deny_list import SYSTEM_NAMESPACES
 from incident_commander.ports import Object
 
-_OPENED = "incidentcommander.io/system-namespaces"
-"""Annotation of the binding: what the chart's value executor.systemNamespaces lists."""
+_SYSTEM_NAMESPACES_ANNOTATION = "incidentcommander.io/system-namespaces"
+"""The binding's annotation that lists the chart value executor.systemNamespaces."""
 
 
 def scope(facts: Facts) -> Iterator[Finding]:
-    """What may be done at all; nothing, by default."""
+    """Report the policy modes and the opted-in namespaces."""
     policies, namespaces = facts.of(kinds.REMEDIATION_POLICY), facts.of(kinds.NAMESPACE)
     if isinstance(policies, Unread):
-        yield unknown("Scope", policies.why, "ask for `list` on remediationpolicies.incidentcommander.io")
+        yield unknown("Scope", policies.why, "request `list` permission on remediationpolicies.incidentcommander.io")
         return
     if isinstance(namespaces, Unread):
-        yield unknown("Scope", namespaces.why, "ask for `list` on namespaces")
+        yield unknown("Scope", namespaces.why, "request `list` permission on namespaces")
         return
     managed = [fields.name(n) for n in namespaces if fields.text(n, "metadata", "labels", LABEL_MANAGED) == "true"]
     modes = [str((p.get("spec") or {}).get("mode", "Observe")) for p in policies]
     acting = sorted(mode for mode in modes if mode != "Observe")
     if not acting:
-        yield ok("Scope", "observes everywhere: it recommends, and writes to no workload")
+        yield ok("Scope", "Observe mode everywhere: fixes are recommended but not applied")
     elif not managed:
         yield warn(
             "Scope",
-            f"{len(acting)} policies allow actions, and no namespace is opted in",
+            f"{len(acting)} policies allow actions, but no namespace is opted in",
             f"kubectl label namespace NAME {LABEL_MANAGED}=true",
         )
     else:
@@ -42,28 +42,30 @@ def scope(facts: Facts) -> Iterator[Finding]:
 
 
 def system_namespaces(facts: Facts) -> Iterator[Finding]:
-    """A policy that names kube-system is not enough: admission refuses the executor there until the chart opens it."""
+    """Warn about policies for system namespaces in which admission still denies the executor."""
     policies = facts.of(kinds.REMEDIATION_POLICY)
     bindings = facts.of(kinds.VALIDATING_ADMISSION_POLICY_BINDING)
     if isinstance(policies, Unread) or isinstance(bindings, Unread):
-        return  # said by the checks of scope and admission
-    opened = {
+        return  # Reported by the Scope and Admission checks.
+    allowed = {
         name
         for binding in bindings
         if policy_of(binding) == "executor-not-here"
-        for name in str((binding["metadata"].get("annotations") or {}).get(_OPENED, "")).split(",")
+        for name in str((binding["metadata"].get("annotations") or {}).get(_SYSTEM_NAMESPACES_ANNOTATION, "")).split(
+            ","
+        )
     }
     for policy in policies:
-        closed = sorted(_acts_on(policy) & SYSTEM_NAMESPACES - opened)
-        if closed:
+        denied = sorted(_list_remediated_namespaces(policy) & SYSTEM_NAMESPACES - allowed)
+        if denied:
             yield warn(
                 "Scope",
-                f"policy {policy['metadata']['name']} names {', '.join(closed)}, where the executor is refused",
-                f"upgrade with --set 'executor.systemNamespaces={{{','.join(sorted(closed))}}}', or take it out of "
+                f"policy {policy['metadata']['name']} names {', '.join(denied)}, where admission denies the executor",
+                f"upgrade with --set 'executor.systemNamespaces={{{','.join(sorted(denied))}}}', or remove it from "
                 "spec.match.namespaces: every plan there would be escalated",
             )
 
 
-def _acts_on(policy: Object) -> set[str]:
+def _list_remediated_namespaces(policy: Object) -> set[str]:
     spec = policy.get("spec") or {}
     return set() if spec.get("mode", "Observe") == "Observe" else set((spec.get("match") or {}).get("namespaces") or [])

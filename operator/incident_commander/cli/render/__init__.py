@@ -1,1 +1,1 @@
-"""Objects as people read them: at 80 columns, with or without colour, and never as terminal commands."""
+"""Terminal views. They fit 80 columns, work without colour and escape control characters."""

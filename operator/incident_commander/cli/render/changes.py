@@ -1,4 +1,4 @@
-"""What was changed, by whom, and what it was before."""
+"""Render entries of the change journal."""
 
 from __future__ import annotations
 
@@ -13,50 +13,50 @@ from rich.text import Text
 from incident_commander.cli.render.text import duration, styled, when
 from incident_commander.evidence.edited import Edited
 
-_MOST = 12
-"""Fields of one change; -o json has all."""
+_MAX_FIELDS = 12
+"""Fields shown per change; -o json has all."""
 
 
 @dataclass(frozen=True, slots=True)
 class ChangesView:
-    """A line for each change, and one for each field of it."""
+    """A list of changes, with one line per changed field."""
 
     edits: Sequence[Edited]
     now: datetime
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """The newest first."""
+        """Render the changes in the given order."""
         width = max((len(when(edit.version.at, self.now)) for edit in self.edits), default=0)
         for edit in self.edits:
             ago = duration(self.now - edit.version.at)
             yield Text.assemble(
                 styled(f"{when(edit.version.at, self.now):{width}}  {ago:>6} ago  ", "dim"),
                 styled(edit.ref, "bold"),
-                styled(f"  {_said(edit)}"),
+                styled(f"  {_describe_edit(edit)}"),
                 overflow="fold",
             )
-            for line in _fields(edit):
+            for line in _render_fields(edit):
                 yield Padding(line, (0, 0, 0, 4))
 
 
 def in_a_line(edit: Edited) -> str:
-    """Object, what happened, and its first fields."""
-    found = [str(difference) for difference in edit.differences]
-    more = f", and {len(found) - 2} more" if len(found) > 2 else ""
-    fields = edit.unseen() or ", ".join(found[:2]) + more
-    return f"{edit.ref} {_said(edit)}{f': {fields}' if fields else ''}"
+    """Summarise a change and its first two fields on one line."""
+    differences = [str(difference) for difference in edit.differences]
+    more = f", and {len(differences) - 2} more" if len(differences) > 2 else ""
+    fields = edit.unseen() or ", ".join(differences[:2]) + more
+    return f"{edit.ref} {_describe_edit(edit)}{f': {fields}' if fields else ''}"
 
 
-def _said(edit: Edited) -> str:
-    """What happened, and the tool."""
-    return edit.said if edit.version.confirmed else f"{edit.said} (one journal alone says so)"
+def _describe_edit(edit: Edited) -> str:
+    """Describe the change and the client that made it."""
+    return edit.said if edit.version.confirmed else f"{edit.said} (unconfirmed: recorded by only one agent)"
 
 
-def _fields(edit: Edited) -> Iterator[Text]:
-    if why := edit.unseen():
-        yield styled(why, "dim")
-    found = edit.differences if edit.what != "Restarted" else []
-    for difference in found[:_MOST]:
+def _render_fields(edit: Edited) -> Iterator[Text]:
+    if reason := edit.unseen():
+        yield styled(reason, "dim")
+    differences = edit.differences if edit.what != "Restarted" else []
+    for difference in differences[:_MAX_FIELDS]:
         yield styled(str(difference))
-    if len(found) > _MOST:
-        yield styled(f"and {len(found) - _MOST} more fields; -o json has them", "dim")
+    if len(differences) > _MAX_FIELDS:
+        yield styled(f"and {len(differences) - _MAX_FIELDS} more fields; see -o json", "dim")

@@ -1,4 +1,4 @@
-"""A recorded incident as a story for the terminal: the verdict of each section first, then why."""
+"""Render a recorded demo incident, one section per stage."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ from incident_commander.history.words.plans import plan_rows, undo_rows, votes_i
 from incident_rehearsal.cluster import AuditEntry
 from incident_rehearsal.recording import Recording
 
-_SHOWN_FACTS = 3
+_MAX_FACTS = 3
 _RESULT = {CheckResult.PASS: ("✓", "green"), CheckResult.FAIL: ("✗", "red"), CheckResult.INCONCLUSIVE: ("?", "yellow")}
 _VOTE = {Decision.APPROVE: ("✓", "green"), Decision.REJECT: ("✗", "red"), Decision.ABSTAIN: ("-", "yellow")}
 
 
 class Mood(enum.StrEnum):
-    """How a verdict is shown; also without colour the mark tells."""
+    """The colour of a verdict. Each also has a symbol, for terminals without colour."""
 
     GOOD = "green"
     BAD = "red"
@@ -42,7 +42,7 @@ _MARKS = {Mood.GOOD: "✓", Mood.BAD: "✗", Mood.PLAIN: "•"}
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """A title, a one-line verdict, and what stands behind it."""
+    """A title, a one-line verdict and optional details."""
 
     title: str
     verdict: str
@@ -50,7 +50,7 @@ class Section:
     mood: Mood = Mood.PLAIN
 
     def render(self) -> RenderableType:
-        """The title, and beside it the verdict above the rest."""
+        """Render the title on the left, and the verdict and details on the right."""
         grid = Table.grid(padding=(0, 1, 0, 0))
         grid.add_column(no_wrap=True, min_width=12)
         grid.add_column(no_wrap=True)
@@ -62,33 +62,37 @@ class Section:
 
 
 def sections(recording: Recording) -> Iterator[Section]:
-    """The story in the order in which it happened."""
+    """Yield the sections in chronological order."""
     if not recording.states:
-        yield Section("Alert", "nothing fired, and nothing was done", mood=Mood.PLAIN)
+        yield Section("Alert", "no alert fired", mood=Mood.PLAIN)
         return
-    yield _alert(recording)
-    yield _evidence(recording.last)
-    yield _diagnosis(recording.last)
-    acted = recording.first(Phase.EXECUTING)
-    if acted is not None:
-        incident = acted[1]
+    yield _render_alert(recording)
+    yield _render_evidence(recording.last)
+    yield _render_diagnosis(recording.last)
+    executing = recording.first(Phase.EXECUTING)
+    if executing is not None:
+        incident = executing[1]
         plan, certificate = incident.status.plan, incident.status.consensus.certificate
         if plan is not None:
             (_, fix), *others = plan_rows(plan)
-            yield Section("Plan", fix, Group(*(styled(f"{label} {said}".strip()) for label, said in others)))
-        yield Section("Votes", votes_in_words(incident.status.consensus), _votes(incident.status.consensus), Mood.GOOD)
+            yield Section(
+                "Plan", fix, Group(*(styled(f"{label}: {text}" if label else text) for label, text in others))
+            )
+        yield Section(
+            "Votes", votes_in_words(incident.status.consensus), _render_votes(incident.status.consensus), Mood.GOOD
+        )
         if plan is not None and certificate is not None:
-            yield _certificate(recording, incident, plan, certificate)
+            yield _render_certificate(recording, incident, plan, certificate)
     if recording.applied is not None:
-        yield _patch(recording, recording.applied)
-        yield _verification(recording)
-        yield from _undo(recording)
-    yield _times(recording)
-    yield _ending(recording)
-    yield _message(recording)
+        yield _render_patch(recording, recording.applied)
+        yield _render_verification(recording)
+        yield from _render_undo(recording)
+    yield _render_timings(recording)
+    yield _render_outcome(recording)
+    yield _render_notification(recording)
 
 
-def _alert(recording: Recording) -> Section:
+def _render_alert(recording: Recording) -> Section:
     at, payload = recording.alerts[0]
     alert = payload["alerts"][0]
     labels = alert["labels"]
@@ -98,41 +102,43 @@ def _alert(recording: Recording) -> Section:
     return Section("Alert", f"{labels['alertname']} ({labels['severity']}) at {clock(at)}{since}", body)
 
 
-def _evidence(incident: Incident) -> Section:
+def _render_evidence(incident: Incident) -> Section:
     facts = [fact for hypothesis in incident.status.hypotheses[:1] for fact in hypothesis.evidence]
     if not facts and incident.status.assessment is not None:
         facts = incident.status.assessment.evidence
     gaps = incident.status.gaps
-    missing = f"{len(gaps)} gaps" if gaps else "nothing was unreadable"
-    lines = [_line(Text.assemble(styled(f"{_place(fact)}: ", "dim"), styled(fact.value))) for fact in facts]
-    return Section("Evidence", f"{len(facts)} facts cited; {missing}", Group(*lines[:_SHOWN_FACTS]))
+    missing = f"{len(gaps)} gaps" if gaps else "no missing evidence"
+    lines = [
+        _truncate_line(Text.assemble(styled(f"{_format_source(fact)}: ", "dim"), styled(fact.value))) for fact in facts
+    ]
+    return Section("Evidence", f"{len(facts)} facts cited; {missing}", Group(*lines[:_MAX_FACTS]))
 
 
-def _line(text: Text) -> Text:
-    """One line, cut where it ends: the Incident has all of it."""
+def _truncate_line(text: Text) -> Text:
+    """Truncate text to one terminal line."""
     text.no_wrap, text.overflow = True, "ellipsis"
     return text
 
 
-def _place(fact: Citation) -> str:
-    """Whose fact, in short: ``web-1 reason``."""
+def _format_source(fact: Citation) -> str:
+    """Format a citation's source briefly, as in ``web-1 reason``."""
     return f"{fact.ref.rpartition('/')[2]} {fact.path.rpartition('.')[2]}".strip()
 
 
-def _diagnosis(incident: Incident) -> Section:
+def _render_diagnosis(incident: Incident) -> Section:
     hypotheses = incident.status.hypotheses
     if not hypotheses:
         return Section("Diagnosis", "the cause is not known", mood=Mood.BAD)
     best = hypotheses[0]
-    return Section("Diagnosis", f"{best.cause}, {best.confidence}% sure", styled(best.summary))
+    return Section("Diagnosis", f"{best.cause}, {best.confidence}% confidence", styled(best.summary))
 
 
-def _votes(consensus: Consensus) -> RenderableType:
-    """One agent a line, each with a reason of its own."""
+def _render_votes(consensus: Consensus) -> RenderableType:
+    """Render each agent's vote and reason on one line."""
     width = max((len(vote.agent) for vote in consensus.votes), default=0)
     return Group(
         *(
-            _line(
+            _truncate_line(
                 Text.assemble(
                     styled(f"{vote.agent:{width}} "),
                     _VOTE[vote.decision],
@@ -145,125 +151,138 @@ def _votes(consensus: Consensus) -> RenderableType:
     )
 
 
-def _certificate(recording: Recording, incident: Incident, plan: Plan, certificate: Certificate) -> Section:
+def _render_certificate(recording: Recording, incident: Incident, plan: Plan, certificate: Certificate) -> Section:
     agents = [Agent.model_validate(obj) for obj in recording.system.world.api.store.scan(AGENT)]
-    changed = certificate.model_copy(update={"envelopes": [_flipped(e) for e in certificate.envelopes]})
-    problem, forged = (flaw_of(one, incident, plan, agents, one.issued_at) for one in (certificate, changed))
-    verdict = f"valid: {len(certificate.envelopes)} Ed25519 signatures over this very plan"
-    refused = forged.partition(":")[0] or "NOT REFUSED"
-    body = styled(f"with one byte of each signature changed it is refused: {refused}")
-    good = not problem and bool(forged)
-    return Section("Certificate", verdict if good else f"INVALID {problem}", body, Mood.GOOD if good else Mood.BAD)
+    tampered = certificate.model_copy(update={"envelopes": [_corrupt_signature(e) for e in certificate.envelopes]})
+    problem, tamper_error = (
+        flaw_of(candidate, incident, plan, agents, candidate.issued_at) for candidate in (certificate, tampered)
+    )
+    verdict = f"valid: {len(certificate.envelopes)} Ed25519 signatures over this plan"
+    reason = tamper_error.partition(":")[0] or "NOT REJECTED"
+    body = styled(f"tamper test: a copy with altered signatures is rejected ({reason})")
+    valid = not problem and bool(tamper_error)
+    return Section("Certificate", verdict if valid else f"INVALID {problem}", body, Mood.GOOD if valid else Mood.BAD)
 
 
-def _flipped(envelope: str) -> str:
-    place = envelope.rindex('"sig"') + 12
-    other = "A" if envelope[place] != "A" else "B"
-    return envelope[:place] + other + envelope[place + 1 :]
+def _corrupt_signature(envelope: str) -> str:
+    index = envelope.rindex('"sig"') + 12
+    replacement = "A" if envelope[index] != "A" else "B"
+    return envelope[:index] + replacement + envelope[index + 1 :]
 
 
-def _patch(recording: Recording, attempt: Attempt) -> Section:
-    writes = [e for e in recording.system.world.audit.writes(resource=recording.stage.kind.resource) if _by_us(e)]
+def _render_patch(recording: Recording, attempt: Attempt) -> Section:
+    writes = [
+        e
+        for e in recording.system.world.audit.writes(resource=recording.stage.kind.resource)
+        if _is_operator_request(e)
+    ]
     by = ", ".join(sorted({entry.call.user.rsplit(":", 1)[-1] for entry in writes}))
-    times = "one write" if len(writes) == 1 else f"{len(writes)} writes, one of them to undo it,"
+    times = "one write" if len(writes) == 1 else f"{len(writes)} writes (including the undo)"
     body = styled(f"{times} by the {by}, after a dry-run")
-    return Section("Patch", f"accepted at {_clock(attempt.finished_at)}", body)
+    return Section("Patch", f"accepted at {_format_time(attempt.finished_at)}", body)
 
 
-def _verification(recording: Recording) -> Section:
-    measured = next((i for _, i in reversed(recording.states) if _result(i) is not None), recording.last)
+def _render_verification(recording: Recording) -> Section:
+    measured = next(
+        (i for _, i in reversed(recording.states) if _get_verification_result(i) is not None), recording.last
+    )
     verification = measured.status.verification
     if verification is None or verification.result is None:
         return Section("Verification", "not measured", mood=Mood.BAD)
-    lines = [_line(Text.assemble(_RESULT[check.result], " ", styled(check.message))) for check in verification.checks]
-    window = f" after {seconds(_until(verification.started_at, recording))}"
+    lines = [
+        _truncate_line(Text.assemble(_RESULT[check.result], " ", styled(check.message)))
+        for check in verification.checks
+    ]
+    window = f" after {seconds(_measure_verification_time(verification.started_at, recording))}"
     mood = Mood.GOOD if verification.result is CheckResult.PASS else Mood.BAD
     return Section("Verification", f"{verification.result}{window}", Group(*lines), mood)
 
 
-def _undo(recording: Recording) -> Iterator[Section]:
+def _render_undo(recording: Recording) -> Iterator[Section]:
     attempt = recording.last.status.execution.attempts[0]
     if attempt.outcome not in (StepOutcome.UNDONE, StepOutcome.UNDO_FAILED):
         return
-    body = Group(*(styled(said) for _, said in undo_rows(attempt)))
-    good = attempt.outcome is StepOutcome.UNDONE
-    verdict = f"{attempt.outcome} from the recorded pre-image at {_clock(attempt.finished_at)}"
-    yield Section("Undo", verdict, body, Mood.GOOD if good else Mood.BAD)
+    body = Group(*(styled(text) for _, text in undo_rows(attempt)))
+    undone = attempt.outcome is StepOutcome.UNDONE
+    verdict = f"{attempt.outcome} using the recorded previous values at {_format_time(attempt.finished_at)}"
+    yield Section("Undo", verdict, body, Mood.GOOD if undone else Mood.BAD)
 
 
-def _result(incident: Incident) -> CheckResult | None:
+def _get_verification_result(incident: Incident) -> CheckResult | None:
     return incident.status.verification.result if incident.status.verification is not None else None
 
 
-def _until(started: datetime | None, recording: Recording) -> timedelta:
-    judged = next((at for at, incident in recording.states if _result(incident) is not None), None)
+def _measure_verification_time(started: datetime | None, recording: Recording) -> timedelta:
+    judged = next((at for at, incident in recording.states if _get_verification_result(incident) is not None), None)
     return judged - started if judged is not None and started is not None else timedelta()
 
 
-def _times(recording: Recording) -> Section:
+def _render_timings(recording: Recording) -> Section:
     first_alert = recording.alerts[0][0]
     patched = recording.applied.finished_at if recording.applied is not None else None
     points: list[tuple[str, datetime | None]] = [
         ("fault", recording.stage.fault_at),
         ("alert", first_alert),
         ("Incident", recording.states[0][0]),
-        ("cause and plan", _at(recording, Phase.VOTING)),
-        ("votes", _at(recording, Phase.EXECUTING)),
+        ("cause and plan", _find_phase_start(recording, Phase.VOTING)),
+        ("votes", _find_phase_start(recording, Phase.EXECUTING)),
         ("patch", patched),
-        ("all replicas", recording.well_at),
-        ("found not to help", _at(recording, Phase.ROLLING_BACK)),
-        ("end", _at(recording, Phase.RESOLVED, Phase.ESCALATED, Phase.CLOSED)),
+        ("replicas ready", recording.well_at),
+        ("verification failed", _find_phase_start(recording, Phase.ROLLING_BACK)),
+        ("end", _find_phase_start(recording, Phase.RESOLVED, Phase.ESCALATED, Phase.CLOSED)),
     ]
     known = [(label, at) for label, at in points if at is not None]
     steps = [f"{label} +{seconds(at - before)}" for (_, before), (label, at) in pairwise(known)]
     verdict = f"{seconds(patched - first_alert)} from the alert to the accepted patch" if patched else "nothing written"
-    return Section("Time", f"{verdict}, in the cluster's time", styled(", ".join(steps)))
+    return Section("Time", f"{verdict} (simulated)", styled(", ".join(steps)))
 
 
-def _message(recording: Recording) -> Section:
-    """What who is on call reads on a phone."""
+def _render_notification(recording: Recording) -> Section:
+    """Build the section with the last on-call notification."""
     if not recording.phone.messages:
-        return Section("Message", "none: nobody was called", mood=Mood.GOOD)
+        return Section("Message", "on-call was not paged", mood=Mood.GOOD)
     at, notice = recording.phone.messages[-1]
-    told = content(notice)
-    facts = [_line(styled(f"{name}: {text}")) for name, text in told.facts]
-    when = styled(f"to who is on call, at {clock(at)}", "dim")
-    lines = (when, styled(told.message), styled(told.wanted, "bold"), *facts, *map(styled, told.commands))
-    return Section("Message", told.verdict, Group(*lines))
+    message = content(notice)
+    facts = [_truncate_line(styled(f"{name}: {text}")) for name, text in message.facts]
+    when = styled(f"sent to on-call at {clock(at)}", "dim")
+    lines = (when, styled(message.message), styled(message.wanted, "bold"), *facts, *map(styled, message.commands))
+    return Section("Message", message.verdict, Group(*lines))
 
 
-def _ending(recording: Recording) -> Section:
+def _render_outcome(recording: Recording) -> Section:
     status = recording.last.status
     audit = recording.system.world.audit
-    writes = [entry for entry in audit.writes() if _by_us(entry)]
+    writes = [entry for entry in audit.writes() if _is_operator_request(entry)]
     healthy = recording.stage.healthy()
     lines: list[RenderableType] = [
-        styled(f"The truth: {recording.stage.story}.", "italic"),
-        styled(f"The workload is {'healthy' if healthy else 'still ill'}; {len(writes)} API writes in all.", "dim"),
+        styled(f"Injected fault: {recording.stage.story}.", "italic"),
+        styled(
+            f"The workload is {'healthy' if healthy else 'still unhealthy'}; {len(writes)} API writes in total.", "dim"
+        ),
     ]
     if status.phase is Phase.RESOLVED:
         mood = Mood.GOOD if healthy else Mood.BAD
         return Section("Verdict", f"{status.phase}: {status.outcome}", Group(*lines), mood)
-    left = "nothing left changed" if recording.unchanged else "SOMETHING IS LEFT CHANGED"
-    verdict = f"{status.phase}: people are asked; {left}"
+    left = "no changes remain" if recording.unchanged else "CHANGES REMAIN APPLIED"
+    verdict = f"{status.phase}: manual action required; {left}"
     return Section("Verdict", verdict, Group(*lines), Mood.PLAIN if recording.unchanged else Mood.BAD)
 
 
-def _at(recording: Recording, *phases: Phase) -> datetime | None:
-    found = recording.first(*phases)
-    return found[0] if found is not None else None
+def _find_phase_start(recording: Recording, *phases: Phase) -> datetime | None:
+    state = recording.first(*phases)
+    return state[0] if state is not None else None
 
 
-def _by_us(entry: AuditEntry) -> bool:
+def _is_operator_request(entry: AuditEntry) -> bool:
     return entry.call.user.startswith("system:serviceaccount:")
 
 
-def _clock(at: datetime | None) -> str:
+def _format_time(at: datetime | None) -> str:
     return at.strftime("%H:%M:%S.%f")[:-3] if at is not None else "never"
 
 
 def seconds(span: timedelta) -> str:
-    """``0.34 s``, ``12.5 s``, ``4 min 12 s``."""
+    """Format a duration, as in ``0.34 s``, ``12.5 s`` or ``4 min 12 s``."""
     total = span.total_seconds()
     if total < 10:
         return f"{total:.2f} s"

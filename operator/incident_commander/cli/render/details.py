@@ -1,4 +1,4 @@
-"""What stands behind the page of an Incident: evidence, every field, each vote, what was done, and the timeline."""
+"""The detail view of an Incident: evidence, diff, votes, execution, verification and timeline."""
 
 from __future__ import annotations
 
@@ -43,37 +43,37 @@ _Cell = str | Text
 
 
 def details(incident: Incident) -> Iterator[RenderableType]:
-    """One section after the other."""
+    """Yield the sections that ``show -o wide`` adds."""
     status = incident.status
     sections: dict[str, Iterable[RenderableType]] = {"Evidence": _evidence(incident)}
     if status.explanation is not None:
-        sections["Language model"] = _explanation(status.explanation)
+        sections["Language model"] = _render_explanation(status.explanation)
     if status.plan is not None:
         sections["Plan"] = [plan_diff(status.plan)]
     if status.consensus.round or status.consensus.history:
         sections["Votes"] = _votes(status.consensus)
     if status.execution.attempts or any(not g.allowed for g in status.execution.guards):
-        sections["Execution"] = _execution(status.execution)
+        sections["Execution"] = _render_execution(status.execution)
     if status.verification is not None:
-        sections["Verification"] = _verification(status.verification, ended=status.phase.terminal)
+        sections["Verification"] = _render_verification(status.verification, ended=status.phase.terminal)
     if status.told:
-        sections["Told"] = [_rows(_told(status))]
+        sections["Notifications"] = [_build_table(_list_deliveries(status))]
     sections["Timeline"] = [timeline_view(story(incident), opened_at(incident), limit=120)]
     for title, body in sections.items():
         yield from (Text(), Text(title, style="bold underline"), Padding(Group(*body), (0, 0, 0, 2), expand=False))
 
 
-def _told(status: IncidentStatus) -> Iterator[tuple[_Cell, _Cell]]:
-    """Who heard of it by a message, and when last."""
-    for name, known in sorted(status.told.items()):
-        if known.missed is not None:
-            yield name, styled("could not be told; an Event says why", "yellow")
-        elif known.at is not None:
-            yield name, moment(known.at)
+def _list_deliveries(status: IncidentStatus) -> Iterator[tuple[_Cell, _Cell]]:
+    """Yield each destination with its last delivery time or failure."""
+    for name, delivery in sorted(status.told.items()):
+        if delivery.missed is not None:
+            yield name, styled("delivery failed; see the Incident's Events", "yellow")
+        elif delivery.at is not None:
+            yield name, moment(delivery.at)
 
 
-def _rows(rows: Iterable[Sequence[_Cell]]) -> Table:
-    """Columns as wide as they need to be; the last one takes the rest."""
+def _build_table(rows: Iterable[Sequence[_Cell]]) -> Table:
+    """Build a table in which only the last column wraps."""
     table = Table.grid(padding=(0, 2, 0, 0))
     for row in rows:
         table.add_row(*(cell if isinstance(cell, Text) else styled(cell) for cell in row))
@@ -82,39 +82,43 @@ def _rows(rows: Iterable[Sequence[_Cell]]) -> Table:
     return table
 
 
-def _joined(*parts: str) -> str:
+def _join_parts(*parts: str) -> str:
     return ": ".join(part for part in parts if part)
 
 
 def _evidence(incident: Incident) -> Iterator[RenderableType]:
     status = incident.status
-    for place, one in enumerate(status.hypotheses):
-        at = f" in {one.object}" if one.object is not None else ""
-        yield _rows([(f"{one.confidence:3d}%", _joined(f"{one.cause}{at}", one.summary))])
-        if place == 0:
-            yield from (_rows([("   -", f"{where(cited)}: {cited.value}")]) for cited in one.evidence)
-    yield from (styled(f"not readable: {gap}", "yellow") for gap in status.gaps)
+    for rank, hypothesis in enumerate(status.hypotheses):
+        at = f" in {hypothesis.object}" if hypothesis.object is not None else ""
+        yield _build_table(
+            [(f"{hypothesis.confidence:3d}%", _join_parts(f"{hypothesis.cause}{at}", hypothesis.summary))]
+        )
+        if rank == 0:
+            yield from (
+                _build_table([("   -", f"{where(citation)}: {citation.value}")]) for citation in hypothesis.evidence
+            )
+    yield from (styled(f"missing evidence: {gap}", "yellow") for gap in status.gaps)
     if (forecast := status.forecast) is not None:
         yield styled(f"Forecast: {'none. ' if forecast.abstained else ''}{forecast.message or forecast.series}")
 
 
-def _explanation(found: Explanation) -> Iterator[RenderableType]:
-    """Each sentence with what it cites, and who said it for how much."""
-    for claim in found.claims:
+def _render_explanation(explanation: Explanation) -> Iterator[RenderableType]:
+    """Render the model's statements with their citations, token usage and cost."""
+    for claim in explanation.claims:
         yield styled(claim.text)
-        yield from (_rows([("   -", f"{where(cited)}: {cited.value}")]) for cited in claim.evidence)
-    if found.unanswered:
-        questions = sum(one.times for one in found.unanswered)
-        yield styled(f"{questions} questions without an answer of use; `show --why` has the reasons", "dim")
-    if not found.answers and found.unanswered:
+        yield from (_build_table([("   -", f"{where(citation)}: {citation.value}")]) for citation in claim.evidence)
+    if explanation.unanswered:
+        requests = sum(failure.times for failure in explanation.unanswered)
+        yield styled(f"{requests} requests had no usable response; see `show --why`", "dim")
+    if not explanation.answers and explanation.unanswered:
         return
-    dropped = f"; sentences dropped: {found.dropped}" if found.dropped else ""
-    spent = f"{found.input_tokens} + {found.output_tokens} tokens, {found.cost} US dollars"
-    yield styled(f"by {found.model} ({found.prompt}), {spent}{dropped}", "dim")
+    dropped = f"; sentences dropped: {explanation.dropped}" if explanation.dropped else ""
+    spent = f"{explanation.input_tokens} + {explanation.output_tokens} tokens, {explanation.cost} US dollars"
+    yield styled(f"by {explanation.model} ({explanation.prompt}), {spent}{dropped}", "dim")
 
 
 def _votes(consensus: Consensus) -> Iterator[RenderableType]:
-    """Every member with its vote, how the round ended, the certificate if there is one, and earlier rounds."""
+    """Render the current round's result and votes, the certificate and earlier rounds."""
     if consensus.round:
         plan = f"plan {consensus.plan_digest[:19]}…"
         yield styled(f"Round {consensus.round}, {plan}: {consensus.decision}; {votes_in_words(consensus)}")
@@ -123,10 +127,12 @@ def _votes(consensus: Consensus) -> Iterator[RenderableType]:
         for member in consensus.members:
             vote = cast.get(member.agent)
             if member.quarantined or vote is None:
-                rows.append((member.agent, "!" if member.quarantined else "·", "no vote that counts"))
+                rows.append((member.agent, "!" if member.quarantined else "·", "no valid vote"))
             else:
-                rows.append((member.agent, Text(*_VOTE[vote.decision]), safe(_joined(vote.reason, vote.message), 160)))
-        yield _rows(rows)
+                rows.append(
+                    (member.agent, Text(*_VOTE[vote.decision]), safe(_join_parts(vote.reason, vote.message), 160))
+                )
+        yield _build_table(rows)
     if (certificate := consensus.certificate) is not None:
         signed = f"{len(certificate.envelopes)} signed approvals, valid until {moment(certificate.expires_at)}"
         yield styled(f"Certificate {certificate.plan_digest[:19]}…: {signed}")
@@ -135,23 +141,29 @@ def _votes(consensus: Consensus) -> Iterator[RenderableType]:
         yield styled(f"Round {past.round}: {past.decision} ({past.runbook}; {counted}). {past.message}", "dim")
 
 
-def _execution(execution: Execution) -> Iterator[RenderableType]:
+def _render_execution(execution: Execution) -> Iterator[RenderableType]:
     for attempt in execution.attempts:
         outcome = Text(attempt.outcome, _STEP.get(attempt.outcome, "yellow"))
-        yield _rows([(f"Attempt {attempt.id}", outcome, _joined(attempt.reason, attempt.message))])
-        steps = [(f"  {step.outcome}", _joined(f"{step.action} {step.target}", step.message)) for step in attempt.steps]
-        yield _rows(steps)
+        yield _build_table([(f"Attempt {attempt.id}", outcome, _join_parts(attempt.reason, attempt.message))])
+        steps = [
+            (f"  {step.outcome}", _join_parts(f"{step.action} {step.target}", step.message)) for step in attempt.steps
+        ]
+        yield _build_table(steps)
     for guard in (guard for guard in execution.guards if not guard.allowed):
-        yield styled(f"refused by guard {guard.guard} ({guard.reason}): {guard.message}", "yellow")
+        yield styled(f"denied by guard {guard.guard} ({guard.reason}): {guard.message}", "yellow")
     if execution.waiting_until is not None:
-        yield styled(f"waits until {moment(execution.waiting_until)}", "yellow")
+        yield styled(f"waiting until {moment(execution.waiting_until)}", "yellow")
 
 
-def _verification(verification: Verification, *, ended: bool) -> Iterator[RenderableType]:
+def _render_verification(verification: Verification, *, ended: bool) -> Iterator[RenderableType]:
     if verification.result is None:
-        yield styled("never measured to its end" if ended else "still measuring", "yellow")
+        yield styled("not completed" if ended else "in progress", "yellow")
     checks = [(check.name, Text(*_CHECK[check.result]), check.message) for check in verification.checks]
     result = verification.result
-    yield _rows(checks) if checks or result is None else Text.assemble(_CHECK[result], " ", safe(verification.message))
+    yield (
+        _build_table(checks)
+        if checks or result is None
+        else Text.assemble(_CHECK[result], " ", safe(verification.message))
+    )
     if verification.undo_checked is not None:
         yield Text.assemble("After the undo: ", _CHECK[verification.undo_checked])

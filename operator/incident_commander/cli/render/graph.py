@@ -1,4 +1,4 @@
-"""A graph as Mermaid and as DOT. Names of others are labels and nothing else."""
+"""Render the topology as Mermaid or DOT. Object names are escaped, so they cannot inject syntax."""
 
 from __future__ import annotations
 
@@ -7,15 +7,15 @@ import re
 from incident_commander.cli.render.text import safe
 from incident_commander.evidence.graph import Graph, Relation
 
-_PLAIN = re.compile(r"[^A-Za-z0-9 ./_-]")
+_SPECIAL_CHARACTER = re.compile(r"[^A-Za-z0-9 ./_-]")
 _DOTTED = frozenset({Relation.MOUNTS, Relation.READS, Relation.RUNS_ON, Relation.RUNS_AS, Relation.FILTERS})
 
 
 def mermaid(graph: Graph) -> str:
-    """A flowchart; sick nodes are red. Every character that Mermaid could read is an entity."""
-    ids = {node: f"n{place}" for place, node in enumerate(graph.nodes)}
+    """Render a Mermaid flowchart with unhealthy nodes in red."""
+    ids = {node: f"n{index}" for index, node in enumerate(graph.nodes)}
     lines = ["flowchart LR"]
-    lines += [f'  {ids[node]}["{_entities(node)}"]' for node in graph.nodes]
+    lines += [f'  {ids[node]}["{_escape_mermaid(node)}"]' for node in graph.nodes]
     for edge in graph.edges:
         arrow = "-.->" if edge.relation in _DOTTED else "-->"
         lines.append(f"  {ids[edge.source]} {arrow}|{edge.relation.value}| {ids[edge.target]}")
@@ -24,23 +24,24 @@ def mermaid(graph: Graph) -> str:
 
 
 def dot(graph: Graph) -> str:
-    """A digraph; sick nodes are red."""
+    """Render a DOT digraph with unhealthy nodes in red."""
     lines = ["digraph incident {", "  rankdir=LR;", "  node [shape=box];"]
     for node in graph.nodes:
         style = " color=red penwidth=3" if node in graph.sick else ""
-        lines.append(f"  {_quoted(node)} [label={_quoted(node)}{style}];")
+        lines.append(f"  {_quote_dot(node)} [label={_quote_dot(node)}{style}];")
     for edge in graph.edges:
         style = " style=dotted" if edge.relation in _DOTTED else ""
         lines.append(
-            f"  {_quoted(edge.source)} -> {_quoted(edge.target)} [label={_quoted(edge.relation.value)}{style}];"
+            f"  {_quote_dot(edge.source)} -> {_quote_dot(edge.target)} "
+            f"[label={_quote_dot(edge.relation.value)}{style}];"
         )
     return "\n".join([*lines, "}"]) + "\n"
 
 
-def _entities(text: str) -> str:
-    return _PLAIN.sub(lambda match: f"#{ord(match[0])};", safe(text, 300))
+def _escape_mermaid(text: str) -> str:
+    return _SPECIAL_CHARACTER.sub(lambda match: f"#{ord(match[0])};", safe(text, 300))
 
 
-def _quoted(text: str) -> str:
+def _quote_dot(text: str) -> str:
     escaped = safe(text, 300).replace("\\", "\\\\").replace('"', '\\"')
     return f'"{escaped}"'

@@ -1,4 +1,4 @@
-"""An Incident on one screen: how it stands, why, what is done about it, and what a person can do. Each thing once."""
+"""The one-screen view of an Incident: status, cause, fix and next step."""
 
 from __future__ import annotations
 
@@ -39,31 +39,31 @@ from incident_commander.views.votes import build_votes_view
 
 SEVERITY_STYLE = {Severity.CRITICAL: "bold red", Severity.WARNING: "yellow", Severity.INFO: "blue"}
 _TONE_STYLE = {Tone.GOOD: "bold green", Tone.PLAIN: "bold yellow", Tone.BAD: "bold red"}
-_CHANGES = 3
-_LONG = 400
-"""Characters of a sentence of others; ``-o wide`` has all of it."""
-_SHORT = 120
-"""Characters of what one check found so far."""
-_BEFORE_THE_END = frozenset({Phase.EXECUTING, Phase.VERIFYING, Phase.ROLLING_BACK})
+_MAX_CHANGES = 3
+_MAX_MESSAGE_LENGTH = 400
+"""Limits a message in the summary view; ``-o wide`` shows more."""
+_MAX_CHECK_LENGTH = 120
+"""Limits the interim message of a verification check."""
+_ACTING_PHASES = frozenset({Phase.EXECUTING, Phase.VERIFYING, Phase.ROLLING_BACK})
 
 
 @dataclass(frozen=True, slots=True)
 class NextStep:
-    """What a person can do. Commands in backticks stay on one line however narrow the terminal is, to be pasted."""
+    """The suggested next step. Commands in backticks are never wrapped, so that they can be pasted."""
 
     advice: str
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """Lines that the terminal may wrap, and we do not."""
-        for place, line in enumerate(folded(f"Next: {safe(self.advice)}", options.max_width)):
+        """Yield pre-wrapped lines that Rich must not wrap again."""
+        for index, line in enumerate(folded(f"Next: {safe(self.advice)}", options.max_width)):
             text = Text(line, no_wrap=True, overflow="ignore")
-            if place == 0:
+            if index == 0:
                 text.stylize("bold yellow", 0, len("Next:"))
             yield text
 
 
 def phase_text(incident: Incident) -> Text:
-    """Phase, and outcome once there is one."""
+    """Render the phase and, if set, the outcome."""
     status = incident.status
     if status.outcome is None:
         return Text(status.phase.value, style="bold cyan")
@@ -74,7 +74,7 @@ def phase_text(incident: Incident) -> Text:
 
 
 def _opened(incident: Incident, now: datetime) -> str:
-    """When it began, and for how long; empty where that is not known."""
+    """Format the start time with the duration or age; return an empty string if it is unknown."""
     started, end = opened_at(incident), incident.status.finished_at
     if started is None:
         return ""
@@ -92,131 +92,134 @@ def incident_page(
     program: str = "incident-commander",
     wide: bool = False,
 ) -> RenderableType:
-    """The page. ``advice`` is what a person can do next; ``effects`` wait, or waited, for this one.
+    """Render an Incident for ``show``.
 
-    ``changed``: what was changed before it, the newest first. ``past``: ended ones that it is like.
+    ``advice`` is the next step, ``effects`` are dependent Incidents, ``changed`` lists preceding changes (newest first)
+    and ``past`` lists similar finished Incidents.
     """
     status = incident.status
     severity = incident.spec.severity
     heading = (styled(incident.key, "bold"), styled(severity, SEVERITY_STYLE[severity]), phase_text(incident))
     parts: list[RenderableType] = [Text("  ").join(heading)]
     if message := status.message if wide else without_repeats(status.message, incident):
-        parts.append(styled(message, limit=2000 if wide else _LONG))
+        parts.append(styled(message, limit=2000 if wide else _MAX_MESSAGE_LENGTH))
     rows = [
         *cause_rows(status.hypotheses, status.message, status.plan),
-        *_explained(status.explanation, program),
-        *_rows(incident, now, effects),
+        *_build_model_rows(status.explanation, program),
+        *_build_status_rows(incident, now, effects),
         *_changed(incident, changed, program, wide),
-        *_seen_before(incident, past, program),
+        *_build_history_rows(incident, past, program),
     ]
-    parts.append(table_of([*rows, *(_more(incident) if wide else ())]))
+    parts.append(table_of([*rows, *(_build_detail_rows(incident) if wide else ())]))
     if advice:
         parts.append(NextStep(advice))
-    hint = Text("-o wide shows the evidence, all fields, each vote and the timeline.", style="dim")
+    hint = Text("-o wide shows the evidence, the full diff, the votes and the timeline.", style="dim")
     return Group(*parts, *(details(incident) if wide else [hint]))
 
 
 def table_of(rows: Sequence[Row]) -> Table:
-    """Labels, and beside them what they say."""
+    """Build a table of labels and values."""
     table = Table.grid(padding=(0, 2, 0, 0))
     table.add_column(style="bold", no_wrap=True)
     table.add_column(overflow="fold")
     for label, value in rows:
-        table.add_row(label, styled(value, limit=_LONG))
+        table.add_row(label, styled(value, limit=_MAX_MESSAGE_LENGTH))
     return table
 
 
 def cause_rows(hypotheses: Sequence[Hypothesis], said: str = "", plan: Plan | None = None) -> Iterator[Row]:
-    """The first cause, and what the program itself says of it. Not what is ``said`` already."""
+    """Yield the top cause and its log line, unless the summary or ``said`` already quotes that line."""
     if not hypotheses:
-        yield "Cause", "none was named"
+        yield "Cause", "not identified"
         return
     first = hypotheses[0]
     shown_with_plan = plan is not None and any(first.summary in text for _, text in plan_rows(plan))
     summary = "" if shown_with_plan else first.summary
     yield "Cause", f"{summary} ({first.cause}, {first.confidence}%)".strip()
-    words = next((gist(c.value) for c in first.evidence if c.kind is CitationKind.LOG), "")
-    if words and words not in f"{first.summary} {said}":
-        yield "It says", words
+    log_line = next((gist(c.value) for c in first.evidence if c.kind is CitationKind.LOG), "")
+    if log_line and log_line not in f"{first.summary} {said}":
+        yield "Log", log_line
 
 
-def _explained(found: Explanation | None, program: str) -> Iterator[Row]:
-    """What language models make of it; ``show --why`` tells which one, and what each sentence cites."""
-    if found is None:
+def _build_model_rows(explanation: Explanation | None, program: str) -> Iterator[Row]:
+    """Yield the language models' output. ``show --why`` adds the model names and citations."""
+    if explanation is None:
         return
-    if found.translation is not None:
-        for place, sentence in enumerate(found.translation.sentences):
-            yield "" if place else "Translated", sentence
-    summary = [passage for passage in found.summary if passage.part is Part.SUMMARY]
-    for place, claim in enumerate(found.claims or summary):
-        yield "" if place else "A model says", claim.text
-    for place, one in enumerate(found.hypotheses):
-        yield "" if place else "It supposes", f"{one.text} ({one.cause}, {one.confidence}%)"
-    if found.translation is not None or found.claims or summary or found.hypotheses:
-        yield "", "a language model wrote this, and nobody checked it"
-    if found.guess is not None:
-        ref = found.guess.target
+    if explanation.translation is not None:
+        for index, sentence in enumerate(explanation.translation.sentences):
+            yield "" if index else "Translated", sentence
+    summary = [passage for passage in explanation.summary if passage.part is Part.SUMMARY]
+    for index, claim in enumerate(explanation.claims or summary):
+        yield "" if index else "Model summary", claim.text
+    for index, hypothesis in enumerate(explanation.hypotheses):
+        yield "" if index else "Model guess", f"{hypothesis.text} ({hypothesis.cause}, {hypothesis.confidence}%)"
+    if explanation.translation is not None or explanation.claims or summary or explanation.hypotheses:
+        yield "", "generated by a language model and not reviewed"
+    if explanation.guess is not None:
+        ref = explanation.guess.target
         command = f"{program} trigger {ref.kind.lower()}/{ref.name} -n {ref.namespace}"
-        yield "Perhaps about", f"{ref}: {found.guess.finding}; `{command}` has it looked at"
+        yield "Possible target", f"{ref}: {explanation.guess.finding}; diagnose it with `{command}`"
 
 
-def _rows(incident: Incident, now: datetime, effects: Sequence[Incident]) -> Iterator[Row]:
+def _build_status_rows(incident: Incident, now: datetime, effects: Sequence[Incident]) -> Iterator[Row]:
     status, spec = incident.status, incident.spec
     if spec.claim is not None:
-        yield "Taken over", f"by {spec.claim.by}, {duration(now - spec.claim.at)} ago"
+        yield "Claimed", f"by {spec.claim.by}, {duration(now - spec.claim.at)} ago"
     if spec.snooze is not None and now < spec.snooze.until:
-        yield "Snoozed", f"by {spec.snooze.by}; reminders wait until {moment(spec.snooze.until)}"
+        yield "Snoozed", f"by {spec.snooze.by}; reminders paused until {moment(spec.snooze.until)}"
     if status.plan is not None:
-        yield from _plan(status.plan, status.execution)
+        yield from _build_plan_rows(status.plan, status.execution)
     if (undo := spec.undo) is not None and undo.reason not in status.message:
-        yield "Undo", f"asked for by {undo.requester}: {undo.reason}"
-    if status.phase in _BEFORE_THE_END:
-        yield from _progress(incident)
+        yield "Undo", f"requested by {undo.requester}: {undo.reason}"
+    if status.phase in _ACTING_PHASES:
+        yield from _build_progress_rows(incident)
     if status.cascade is not None:
         verb = "waits for" if status.phase is Phase.PENDING else "waited for"
-        yield "Effect of", f"{status.cascade.incident}, which it {verb}"
+        yield "Caused by", f"{status.cascade.incident}, which it {verb}"
     if effects:
-        waits = (effect.key for effect in sorted(effects, key=lambda e: (e.status.phase is not Phase.PENDING, e.key)))
-        yield "Effects", ", ".join(waits)
+        effect_keys = (
+            effect.key for effect in sorted(effects, key=lambda e: (e.status.phase is not Phase.PENDING, e.key))
+        )
+        yield "Effects", ", ".join(effect_keys)
     alerts = len(spec.alerts) + spec.omitted_alerts
     alert = f"{spec.alerts[0].name} ({_alert_state(incident)})" if spec.alerts else spec.description.split("\n", 1)[0]
     more = f" and {alerts - 1} more" if alerts > 1 else ""
-    yield "Alert", f"{alert or 'none'}{more}, about {spec.target_ref or 'no object that its labels name'}"
+    yield "Alert", f"{alert or 'none'}{more}, target {spec.target_ref or 'not identified from the labels'}"
     if status.mode:
-        none = ", no policy matches" if spec.target_ref else ", as always without a target"
-        yield "Mode", f"{status.mode}" + (f" by policy {status.policy}" if status.policy else none)
+        default_reason = ", no policy matches" if spec.target_ref else ", because there is no target"
+        yield "Mode", f"{status.mode}" + (f" by policy {status.policy}" if status.policy else default_reason)
     if when := _opened(incident, now):
         yield "Opened", when
     if status.gaps:
-        yield "Not read", "; ".join(status.gaps)
+        yield "Missing data", "; ".join(status.gaps)
 
 
 def _alert_state(incident: Incident) -> str:
-    """Of the first. Alertmanager tells some minutes later what was measured to be over already."""
-    known, status = incident.spec.alerts[0].status, incident.status
+    """Return the first alert's state, preferring the verification result because Alertmanager lags by minutes."""
+    reported, status = incident.spec.alerts[0].status, incident.status
     checks = status.verification.checks if status.verification is not None and status.phase is Phase.RESOLVED else []
-    over = any(check.name == ALERT_RESOLVED and check.result is CheckResult.PASS for check in checks)
-    return "over" if over and known is AlertStatus.FIRING else known
+    resolved = any(check.name == ALERT_RESOLVED and check.result is CheckResult.PASS for check in checks)
+    return "resolved" if resolved and reported is AlertStatus.FIRING else reported
 
 
 def _changed(incident: Incident, changed: Sequence[Edited], program: str, wide: bool) -> Iterator[Row]:
     opened = opened_at(incident)
-    shown = changed if wide else changed[:_CHANGES]
-    for place, edit in enumerate(shown):
+    shown = changed if wide else changed[:_MAX_CHANGES]
+    for index, edit in enumerate(shown):
         before = f"{duration(opened - edit.version.at)} before, " if opened is not None else ""
-        yield "" if place else "Changed", f"{before}{in_a_line(edit)}"
+        yield "" if index else "Changed", f"{before}{in_a_line(edit)}"
     if len(changed) > len(shown):
         yield "", f"and {len(changed) - len(shown)} more: {program} changes -n {incident.metadata.namespace}"
 
 
-def _seen_before(incident: Incident, past: Sequence[Similar], program: str) -> Iterator[Row]:
+def _build_history_rows(incident: Incident, past: Sequence[Similar], program: str) -> Iterator[Row]:
     yield from seen_before(past)
     if past:
         yield "", f"more: {program} similar {incident.metadata.name} -n {incident.metadata.namespace}"
 
 
-def _more(incident: Incident) -> Iterator[Row]:
-    """What is of use when there is time."""
+def _build_detail_rows(incident: Incident) -> Iterator[Row]:
+    """Yield the rows that appear only with ``-o wide``."""
     status, reported = incident.status, incident.spec.description
     if reported:
         yield "Reported", reported.split("\n", 1)[0]
@@ -226,49 +229,51 @@ def _more(incident: Incident) -> Iterator[Row]:
     for index, plan in enumerate(list_rejected_plans(incident)):
         yield "" if index else "Not proposed", f"{plan.runbook}: {plan.reason} ({plan.message})"
     if status.story and not status.phase.terminal:
-        yield "Story", status.story.split("\n", 1)[0]
+        yield "Summary", status.story.split("\n", 1)[0]
 
 
-def _plan(plan: Plan, execution: Execution) -> Iterator[Row]:
-    """What would be done with its risk, or what was done, or undone."""
+def _build_plan_rows(plan: Plan, execution: Execution) -> Iterator[Row]:
+    """Yield the plan's rows, labelled as proposed, applied or undone."""
     rows = [*plan_rows(plan)]
     outcome = execution.attempts[-1].outcome if execution.attempts else None
-    if done := {StepOutcome.APPLIED: "Done", StepOutcome.UNDONE: "Undone"}.get(outcome) if outcome else None:
-        rows = [(done if label == "Fix" else label, said) for label, said in rows if label != "Risk"]
+    if done := {StepOutcome.APPLIED: "Applied", StepOutcome.UNDONE: "Undone"}.get(outcome) if outcome else None:
+        rows = [(done if label == "Fix" else label, text) for label, text in rows if label != "Risk"]
     yield from rows
 
 
-def _progress(incident: Incident) -> Iterator[Row]:
-    """What it waits for, or how its measurement stands."""
+def _build_progress_rows(incident: Incident) -> Iterator[Row]:
+    """Yield the progress of execution or verification."""
     status = incident.status
-    refused = next((guard for guard in status.execution.guards if not guard.allowed), None)
-    if status.phase is Phase.EXECUTING and (attempt := _under_way(incident)) is not None:
+    denial = next((guard for guard in status.execution.guards if not guard.allowed), None)
+    if status.phase is Phase.EXECUTING and (attempt := _find_waiting_attempt(incident)) is not None:
         yield "Progress", attempt.message
-    elif status.execution.waiting_until is not None and refused is not None:
-        yield "Waiting", refused.message
+    elif status.execution.waiting_until is not None and denial is not None:
+        yield "Waiting", denial.message
     if status.phase is Phase.VERIFYING and status.plan is not None and status.verification is not None:
-        yield "Measured", f"{measured(status.plan.verification)}{_until(status.deadline)}"
-        if found := [safe(c.message, _SHORT) for c in status.verification.checks if c.name != CHANGE_IN_PLACE]:
-            yield "So far", "; ".join(found)
+        yield "Verifying", f"{measured(status.plan.verification)}{_format_deadline(status.deadline)}"
+        if messages := [
+            safe(c.message, _MAX_CHECK_LENGTH) for c in status.verification.checks if c.name != CHANGE_IN_PLACE
+        ]:
+            yield "So far", "; ".join(messages)
 
 
-def _until(deadline: datetime | None) -> str:
+def _format_deadline(deadline: datetime | None) -> str:
     return f", until {moment(deadline)}" if deadline is not None else ""
 
 
-def _under_way(incident: Incident) -> Attempt | None:
-    """The attempt that is under way and says what it waits for."""
+def _find_waiting_attempt(incident: Incident) -> Attempt | None:
+    """Return the running attempt that reports a reason for waiting, if any."""
     waiting = (a for a in incident.status.execution.attempts if a.outcome is StepOutcome.INTENDED and a.reason)
     return next(waiting, None)
 
 
 def without_repeats(message: str, incident: Incident) -> str:
-    """The message without what stands below it, names of checks, and what else was considered."""
+    """Remove check names, rejected plans and text shown in other rows from a status message."""
     plan, hypotheses, measured = incident.status.plan, incident.status.hypotheses, incident.status.verification
     message = strip_rejected_plans(message)
     for check in measured.checks if measured is not None else ():
         message = message.replace(f"{check.name}: ", "")
-    said = [plan.summary, *(step.summary for step in plan.steps if step.undo.possible)] if plan is not None else []
-    for sentence in (*said, *(hypothesis.summary for hypothesis in hypotheses[:1])):
+    summaries = [plan.summary, *(step.summary for step in plan.steps if step.undo.possible)] if plan is not None else []
+    for sentence in (*summaries, *(hypothesis.summary for hypothesis in hypotheses[:1])):
         message = message.replace(sentence, "") if sentence else message
     return message.replace(": ;", ";").rstrip(" :;→")

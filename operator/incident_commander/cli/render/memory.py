@@ -1,4 +1,4 @@
-"""How much is remembered, and who was right."""
+"""Render ``memory stats``."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from incident_commander.history.words.text import counted
 
 @dataclass(frozen=True, slots=True)
 class MemoryView:
-    """``sources``: how many incidents each of them brought."""
+    """History size, and Runbook and agent accuracy. ``sources`` counts incidents by source."""
 
     sources: Counter[str]
     oldest: datetime | None
@@ -25,16 +25,16 @@ class MemoryView:
     agents: Sequence[Standing]
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """Counts first."""
+        """Render the incident counts, then the accuracy tables."""
         if self.oldest is None:
-            yield styled("Nothing is remembered yet: each Incident that ends leaves a record.")
+            yield styled("No incident history yet. A record is stored when an Incident finishes.")
             return
-        said = ", ".join(f"{count} of {name}" for name, count in self.sources.most_common())
-        yield styled(f"{counted(self.sources.total(), 'incident')} since {self.oldest:%Y-%m-%d}: {said}.")
-        yield from _tables(("Runbook", self.runbooks), ("Agent", self.agents))
+        by_source = ", ".join(f"{count} from {name}" for name, count in self.sources.most_common())
+        yield styled(f"{counted(self.sources.total(), 'incident')} since {self.oldest:%Y-%m-%d}: {by_source}.")
+        yield from _build_tables(("Runbook", self.runbooks), ("Agent", self.agents))
 
 
-def _tables(*named: tuple[str, Sequence[Standing]]) -> Iterator[Table]:
+def _build_tables(*named: tuple[str, Sequence[Standing]]) -> Iterator[Table]:
     for name, standings in named:
         if standings:
             table = Table(name, *HEADS, box=None, pad_edge=False, padding=(0, 2, 0, 0))

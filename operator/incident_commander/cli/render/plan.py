@@ -1,4 +1,4 @@
-"""A plan as a diff: each field as it is, and as it would be."""
+"""Render a plan as a diff of fields."""
 
 from __future__ import annotations
 
@@ -13,15 +13,15 @@ from incident_commander.cli.render.text import styled
 from incident_commander.views.plan import StepView, build_plan_view
 
 MAX_CHANGES = 40
-"""Fields of a step that are shown; a whole pod template rarely differs in more."""
+"""Fields shown per step. Even a whole pod template rarely differs in more."""
 _STYLE = {"": "bold", "-": "red", "+": "green"}
 
 
 def plan_diff(plan: Plan) -> RenderableType:
-    """Digest, runbook and risk, then each step as a diff."""
+    """Render the Runbook, risk and digest, then each step as a diff."""
     view = build_plan_view(plan)
     parts: list[RenderableType] = [
-        styled(f"{view.runbook} against {view.cause}, risk {view.risk}", "bold"),
+        styled(f"{view.runbook} for {view.cause}, risk {view.risk}", "bold"),
         styled(view.digest, "dim"),
     ]
     if view.proposal_only:
@@ -34,8 +34,8 @@ def plan_diff(plan: Plan) -> RenderableType:
         summary = [styled(step.summary)] if step.summary else []
         parts.append(Padding(Group(*summary, *_writes(step)), (0, 0, 0, 3), expand=False))
     if any(step.verb is not Verb.NONE for step in view.steps):
-        settle = f"of which the first {view.settle_seconds} s are to settle"
-        parts.append(Text(f"Verified over {view.verification_seconds} s, {settle}.", "dim"))
+        settle = f"including {view.settle_seconds} s to settle"
+        parts.append(Text(f"Verification takes {view.verification_seconds} s, {settle}.", "dim"))
     return Group(*parts)
 
 
@@ -48,5 +48,5 @@ def _writes(step: StepView) -> Iterator[Text]:
         yield styled(f"… {len(shown) - MAX_CHANGES} more {what}; see them with -o yaml", "yellow")
     if step.verb is Verb.NONE:
         proposed = step.action is ActionName.GITOPS_PROPOSAL
-        then = "make the change in git (kubectl incident proposal)" if proposed else "people are asked"
+        then = "make the change in git (kubectl incident proposal)" if proposed else "the Incident is escalated"
         yield Text(f"nothing is written; {then}", style="dim")

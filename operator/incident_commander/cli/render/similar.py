@@ -1,4 +1,4 @@
-"""Past Incidents that one is like."""
+"""Render similar past Incidents."""
 
 from __future__ import annotations
 
@@ -15,49 +15,49 @@ from incident_commander.history.words.plans import Row
 from incident_commander.history.words.seen_before import begun, named, successes, trial_in_words
 from incident_commander.ports import Similar
 
-_MOST = 10
-"""-o json has all."""
+_MAX_MATCHES = 10
+"""Matches shown in the table; -o json has all."""
 
 
 @dataclass(frozen=True, slots=True)
 class SimilarView:
-    """What helped over all, then each with what was tried."""
+    """A summary of successful fixes, followed by each match and its attempted fixes."""
 
     found: Sequence[Similar]
 
     def __rich_console__(self, console: Console, options: ConsoleOptions) -> RenderResult:
-        """In the order given."""
+        """Render the matches in the given order."""
         if record := successes(self.found):
             yield styled(f"{record}.")
-        for one in self.found[:_MOST]:
-            past = one.pattern
+        for match in self.found[:_MAX_MATCHES]:
+            past = match.pattern
             yield Text.assemble(
                 styled(f"{begun(past)}  ", "dim"),
                 styled(named(past), "bold"),
                 styled(f"  {past.outcome}{f', from {past.source}' if past.source else ''}"),
                 overflow="fold",
             )
-            yield Padding(table_of([*_rows(one)]), (0, 0, 0, 2))
-        if len(self.found) > _MOST:
-            yield styled(f"and {len(self.found) - _MOST} more; -o json has them", "dim")
+            yield Padding(table_of([*_build_rows(match)]), (0, 0, 0, 2))
+        if len(self.found) > _MAX_MATCHES:
+            yield styled(f"and {len(self.found) - _MAX_MATCHES} more; see -o json", "dim")
 
 
-def _rows(one: Similar) -> Iterator[Row]:
-    past = one.pattern
+def _build_rows(match: Similar) -> Iterator[Row]:
+    past = match.pattern
     cause = f"{past.cause}, {past.confidence}%" if past.confidence else past.cause
-    says = past.says if not past.title else ""
+    summary = past.says if not past.title else ""
     if past.title:
         yield "Title", past.title
     if past.target:
-        yield "About", past.target
+        yield "Target", past.target
     if cause:
-        yield "Cause", f"{says} ({cause})" if says else cause
-    elif says:
-        yield "It said", says
-    for place, trial in enumerate(past.tried):
-        yield "" if place else "Tried", trial_in_words(trial)
+        yield "Cause", f"{summary} ({cause})" if summary else cause
+    elif summary:
+        yield "Summary", summary
+    for index, trial in enumerate(past.tried):
+        yield "" if index else "Tried", trial_in_words(trial)
     if past.reason:
-        yield "People said", past.reason
-    yield "In common", ", ".join(one.common) or f"a score of {one.share:.2f}, as the service sees it"
-    for place, link in enumerate(past.links):
-        yield "" if place else "Read more", link
+        yield "User note", past.reason
+    yield "In common", ", ".join(match.common) or f"similarity score {match.share:.2f} from the search service"
+    for index, link in enumerate(past.links):
+        yield "" if index else "Read more", link

@@ -1,4 +1,4 @@
-"""Text of others on the terminal."""
+"""Display untrusted text safely on a terminal."""
 
 from __future__ import annotations
 
@@ -10,5 +10,5 @@ __all__ = ["clock", "duration", "folded", "moment", "safe", "safe_lines", "style
 
 
 def styled(value: object, style: str = "", limit: int = 2000) -> Text:
-    """Safe text in a style. Never parsed for markup."""
+    """Return sanitised, styled text that is never parsed as markup."""
     return Text(safe(value, limit), style=style)

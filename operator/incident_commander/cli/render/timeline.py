@@ -1,4 +1,4 @@
-"""The story of an Incident as a table."""
+"""Render an Incident's timeline as a table."""
 
 from __future__ import annotations
 
@@ -16,11 +16,9 @@ from incident_commander.cli.render.text import duration, styled, when
 def timeline_view(
     entries: Sequence[TimelineEntry], started_at: datetime | None = None, *, limit: int = 1024
 ) -> RenderableType:
-    """When (UTC, and since ``started_at`` or the first entry), who, what. Oldest first, as recorded.
+    """Render each entry's UTC time, offset from the start, actor and message.
 
-    What did not happen on the day of the start has its date.
-
-    ``limit``: characters of each message.
+    Entries on a different day from the start include the date. Messages are truncated to ``limit`` characters.
     """
     if not entries:
         return Text("Nothing is recorded yet.", style="dim")
@@ -31,9 +29,9 @@ def timeline_view(
     table.add_column(no_wrap=True, max_width=14, overflow="ellipsis")
     table.add_column(overflow="fold")
     for entry in entries:
-        what = Text.assemble(
+        event = Text.assemble(
             styled(entry.reason, "bold"), "  " if entry.message else "", styled(entry.message, limit=limit)
         )
-        since = f"+{duration(entry.at - start)}" if entry.at >= start else f"-{duration(start - entry.at)}"
-        table.add_row(when(entry.at, start), since, styled(entry.actor), what)
+        offset = f"+{duration(entry.at - start)}" if entry.at >= start else f"-{duration(start - entry.at)}"
+        table.add_row(when(entry.at, start), offset, styled(entry.actor), event)
     return table

@@ -1,4 +1,4 @@
-"""Which sentence about an Incident came from whom: rules, language models, people. And what models cost and said."""
+"""``show --why``: attribute each statement to a rule, user or language model, and show model costs."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ from incident_commander.llm.models import Result
 from incident_commander.llm.summary import SUMMARIZE
 from incident_commander.llm.translation import TRANSLATE
 
-_OF_CONTAINER = re.compile(r"^(?:status\.containerStatuses|spec\.(?:template\.spec\.)?containers)\[\d+\]\.")
-"""Which container it is stands in the sentence; ``show -o wide`` has the whole path."""
+_CONTAINER_PREFIX = re.compile(r"^(?:status\.containerStatuses|spec\.(?:template\.spec\.)?containers)\[\d+\]\.")
+"""The container prefix of a field path, omitted because the statement names the container."""
 
 
 @dataclass(frozen=True, slots=True)
 class Said:
-    """A sentence, who says it, and what it rests on."""
+    """A statement with its source and evidence."""
 
     sentence: str
     who: str
@@ -40,136 +40,148 @@ class Said:
 
 
 def why_page(incident: Incident, explanation: Explanation | None) -> RenderableType:
-    """``explanation``: the Incident's own, or one that was made anew from its answers."""
+    """Render statements by source. ``explanation`` is the stored one, or one rebuilt from recorded responses."""
     parts: list[RenderableType] = [Text("  ").join((styled(incident.key, "bold"), phase_text(incident)))]
-    found = {"Rules say": _rules(incident), "People say": _people(incident)}
+    by_source = {"From rules": _list_rule_statements(incident), "From users": _list_user_statements(incident)}
     if explanation is not None:
-        found["Language models say"] = _models(incident, explanation)
-    for title, sentences in found.items():
-        if lines := [*_section([*sentences])]:
+        by_source["From language models"] = _list_model_statements(incident, explanation)
+    for title, sentences in by_source.items():
+        if lines := [*_render_section([*sentences])]:
             parts += [Text(), Text(title, style="bold underline"), *lines]
     if explanation is not None and (explanation.answers or explanation.unanswered):
-        parts += [Text(), Text("Asked of language models", style="bold underline"), *_asked(explanation)]
+        parts += [Text(), Text("Language model requests", style="bold underline"), *_render_requests(explanation)]
     return Group(*parts)
 
 
-def _section(sentences: Sequence[Said]) -> Iterator[RenderableType]:
-    """With a blank line around what has evidence."""
-    for before, one in zip([None, *sentences], sentences, strict=False):
-        if before is not None and (before.evidence or one.evidence):
+def _render_section(sentences: Sequence[Said]) -> Iterator[RenderableType]:
+    """Render statements, with blank lines around those that have evidence."""
+    for previous, statement in zip([None, *sentences], sentences, strict=False):
+        if previous is not None and (previous.evidence or statement.evidence):
             yield Text()
-        yield from _shown(one)
+        yield from _render_statement(statement)
 
 
-def _shown(one: Said) -> Iterator[RenderableType]:
-    """The sentence; below it who says so, and the facts of each object together."""
-    yield _indented(styled(one.sentence, "bold"), 2)
-    yield _indented(Text.assemble(("by ", "dim"), styled(one.who, "cyan")), 4)
-    places: dict[str, dict[str, None]] = {}
-    for cited in one.evidence:
-        places.setdefault(_place(cited), {})[_fact(cited)] = None
-    for place, told in places.items():
-        if len(told) == 1:
-            yield _indented(Text.assemble(styled(f"{place}: ", "dim"), styled(next(iter(told)))), 4)
+def _render_statement(statement: Said) -> Iterator[RenderableType]:
+    """Render a statement, its source and its evidence grouped by object."""
+    yield _indent(styled(statement.sentence, "bold"), 2)
+    yield _indent(Text.assemble(("by ", "dim"), styled(statement.who, "cyan")), 4)
+    by_source: dict[str, dict[str, None]] = {}
+    for citation in statement.evidence:
+        by_source.setdefault(_format_source(citation), {})[_format_fact(citation)] = None
+    for source, facts in by_source.items():
+        if len(facts) == 1:
+            yield _indent(Text.assemble(styled(f"{source}: ", "dim"), styled(next(iter(facts)))), 4)
         else:
-            yield _indented(styled(place, "dim"), 4)
-            yield from (_indented(styled(fact), 6) for fact in told)
+            yield _indent(styled(source, "dim"), 4)
+            yield from (_indent(styled(fact), 6) for fact in facts)
 
 
-def _indented(text: Text, columns: int) -> RenderableType:
+def _indent(text: Text, columns: int) -> RenderableType:
     return Padding(text, (0, 0, 0, columns), expand=False)
 
 
-def _place(cited: Citation) -> str:
+def _format_source(cited: Citation) -> str:
     if cited.kind is CitationKind.OBJECT:
         return cited.ref
     return where(cited)
 
 
-def _fact(cited: Citation) -> str:
+def _format_fact(cited: Citation) -> str:
     if cited.kind is CitationKind.OBJECT and cited.path:
-        return f"{_OF_CONTAINER.sub('', cited.path)}: {cited.value}"
+        return f"{_CONTAINER_PREFIX.sub('', cited.path)}: {cited.value}"
     return cited.value
 
 
-def _rules(incident: Incident) -> Iterator[Said]:
+def _list_rule_statements(incident: Incident) -> Iterator[Said]:
     status = incident.status
     if message := without_repeats(status.message, incident):
-        told = (entry.actor for entry in reversed(status.timeline) if entry.message == status.message)
-        yield Said(message, next(told, "coordinator"))
-    for one in status.hypotheses:
-        by = f"analyser {one.analyser}" if one.analyser else "diagnosis"
-        none = ", no analyser found it" if one.cause is Cause.UNKNOWN else ""
-        yield Said(one.summary, f"{by}{none}: {one.cause}, {one.confidence}% sure", one.evidence)
+        actors = (entry.actor for entry in reversed(status.timeline) if entry.message == status.message)
+        yield Said(message, next(actors, "coordinator"))
+    for hypothesis in status.hypotheses:
+        source = f"analyser {hypothesis.analyser}" if hypothesis.analyser else "diagnosis"
+        note = ", no analyser found it" if hypothesis.cause is Cause.UNKNOWN else ""
+        yield Said(
+            hypothesis.summary,
+            f"{source}{note}: {hypothesis.cause}, {hypothesis.confidence}% confidence",
+            hypothesis.evidence,
+        )
     if status.forecast is not None and status.forecast.message:
         yield Said(status.forecast.message, "prediction")
     if status.plan is not None:
-        said = "; ".join(text for label, text in plan_rows(status.plan) if label in ("Fix", ""))
-        yield Said(said or status.plan.steps[0].summary, f"runbook {status.plan.runbook}")
+        fix = "; ".join(text for label, text in plan_rows(status.plan) if label in ("Fix", ""))
+        yield Said(fix or status.plan.steps[0].summary, f"runbook {status.plan.runbook}")
 
 
-def _people(incident: Incident) -> Iterator[Said]:
+def _list_user_statements(incident: Incident) -> Iterator[Said]:
     spec = incident.spec
     if spec.description and not spec.alerts:
-        yield Said(spec.description.split("\n", 1)[0], "whoever opened it")
+        yield Said(spec.description.split("\n", 1)[0], "the reporter")
     if spec.claim is not None:
-        yield Said(f"took it over, {moment(spec.claim.at)}", spec.claim.by)
+        yield Said(f"Claimed at {moment(spec.claim.at)}", spec.claim.by)
     if (decision := spec.approval) is not None:
-        yield Said(f"{decision.decision} this plan{_because(decision.reason)}", decision.approver)
+        yield Said(f"{decision.decision} this plan{_format_reason(decision.reason)}", decision.approver)
     if (undo := spec.undo) is not None:
-        yield Said(f"Take back what was done{_because(undo.reason)}", undo.requester)
+        yield Said(f"Undo requested{_format_reason(undo.reason)}", undo.requester)
 
 
-def _because(reason: str) -> str:
+def _format_reason(reason: str) -> str:
     return f": {reason}" if reason else "; no reason was given"
 
 
-def _models(incident: Incident, found: Explanation) -> Iterator[Said]:
-    for claim in found.claims:
-        yield _claimed(claim, _by(found, EXPLAIN.name))
-    for one in found.hypotheses:
-        sure = standing(one, incident.status.hypotheses)
-        lifted = ", as the rules find it too" if sure > one.confidence else ", too little for any plan"
-        yield _claimed(one, f"{_by(found, SUPPOSE.name)}: {one.cause}, {sure}%{lifted}")
-    if found.guess is not None:
-        rests_on = f"; the rules say: {found.guess.finding}" if found.guess.finding else ""
-        yield Said(f"It may be about {found.guess.target}{rests_on}.", _by(found, CLASSIFY.name))
-    for passage in found.summary:
-        yield _claimed(passage, _by(found, SUMMARIZE.name), f"{passage.part}: ")
-    for sentence in found.translation.sentences if found.translation is not None else ():
-        yield Said(sentence, _by(found, TRANSLATE.name))
+def _list_model_statements(incident: Incident, explanation: Explanation) -> Iterator[Said]:
+    for claim in explanation.claims:
+        yield _attribute_claim(claim, _describe_model(explanation, EXPLAIN.name))
+    for hypothesis in explanation.hypotheses:
+        confidence = standing(hypothesis, incident.status.hypotheses)
+        note = ", confirmed by the rules" if confidence > hypothesis.confidence else ", too low to plan a fix"
+        yield _attribute_claim(
+            hypothesis, f"{_describe_model(explanation, SUPPOSE.name)}: {hypothesis.cause}, {confidence}%{note}"
+        )
+    if explanation.guess is not None:
+        support = f"; the rules found: {explanation.guess.finding}" if explanation.guess.finding else ""
+        yield Said(
+            f"The target may be {explanation.guess.target}{support}.", _describe_model(explanation, CLASSIFY.name)
+        )
+    for passage in explanation.summary:
+        yield _attribute_claim(passage, _describe_model(explanation, SUMMARIZE.name), f"{passage.part}: ")
+    for sentence in explanation.translation.sentences if explanation.translation is not None else ():
+        yield Said(sentence, _describe_model(explanation, TRANSLATE.name))
 
 
-def _claimed(claim: Claim, who: str, before: str = "") -> Said:
-    return Said(f"{before}{claim.text}", who, claim.evidence)
+def _attribute_claim(claim: Claim, source: str, prefix: str = "") -> Said:
+    return Said(f"{prefix}{claim.text}", source, claim.evidence)
 
 
-def _by(found: Explanation, task: str) -> str:
-    """The model and its prompt."""
-    answer = next((answer for answer in found.answers if answer.prompt.partition("/")[0] == task), None)
+def _describe_model(explanation: Explanation, task: str) -> str:
+    """Return the model and prompt that handled a task."""
+    answer = next((answer for answer in explanation.answers if answer.prompt.partition("/")[0] == task), None)
     return (
-        f"{answer.name or answer.model} ({answer.prompt})" if answer is not None else f"{found.model} ({found.prompt})"
+        f"{answer.name or answer.model} ({answer.prompt})"
+        if answer is not None
+        else f"{explanation.model} ({explanation.prompt})"
     )
 
 
-def _asked(found: Explanation) -> Iterator[RenderableType]:
-    """What each question cost, and below it what was not used or not answered, with the reason."""
-    answers = found.answers
+def _render_requests(explanation: Explanation) -> Iterator[RenderableType]:
+    """Render each request's cost, then the reasons for failed requests and discarded output."""
+    answers = explanation.answers
     table = Table(box=None, padding=(0, 2, 0, 0), pad_edge=False, header_style="dim")
-    for name in ("Asked", "Model", "Tokens", "US dollars", "Took", "Used"):
-        table.add_column(name, justify="left" if name in ("Asked", "Model") else "right", overflow="fold")
+    for name in ("Prompt", "Model", "Tokens", "US dollars", "Latency", "Used"):
+        table.add_column(name, justify="left" if name in ("Prompt", "Model") else "right", overflow="fold")
     for answer in answers:
-        tokens, took = f"{answer.input_tokens} + {answer.output_tokens}", f"{answer.milliseconds / 1000:.1f} s"
+        tokens, latency = f"{answer.input_tokens} + {answer.output_tokens}", f"{answer.milliseconds / 1000:.1f} s"
         used = f"{answer.used} of {answer.used + len(answer.dropped)}"
-        known = f"{answer.name} ({answer.model})" if answer.name not in ("", answer.model) else answer.model
-        table.add_row(*map(styled, (answer.prompt, known, tokens, answer.cost, took, used)))
-    for one in found.unanswered:
-        times = f"{one.result}, {one.times} times" if one.times > 1 else one.result
-        table.add_row(*map(styled, (one.prompt, one.model, "", one.cost, "", times)))
+        model = f"{answer.name} ({answer.model})" if answer.name not in ("", answer.model) else answer.model
+        table.add_row(*map(styled, (answer.prompt, model, tokens, answer.cost, latency, used)))
+    for failure in explanation.unanswered:
+        times = f"{failure.result}, {failure.times} times" if failure.times > 1 else failure.result
+        table.add_row(*map(styled, (failure.prompt, failure.model, "", failure.cost, "", times)))
     yield Padding(table, (0, 0, 0, 2), expand=False)
-    unpaid = [one for one in found.unanswered if one.result == Result.NOT_PAID]
-    for one in (one for one in found.unanswered if one not in unpaid[1:]):  # a cap is the same for all of them
-        yield _indented(styled(f"{one.prompt} {one.model}: {one.why}", "yellow"), 2)
+    over_budget = [failure for failure in explanation.unanswered if failure.result == Result.NOT_PAID]
+    for failure in (
+        failure for failure in explanation.unanswered if failure not in over_budget[1:]
+    ):  # Report the budget limit only once.
+        yield _indent(styled(f"{failure.prompt} {failure.model}: {failure.why}", "yellow"), 2)
     for answer in answers:
-        yield from (_indented(styled(f"{answer.prompt} read {source}", "dim"), 2) for source in answer.sources)
-        yield from (_indented(styled(f"{answer.prompt} dropped, {why}", "yellow"), 2) for why in answer.dropped)
+        yield from (_indent(styled(f"{answer.prompt} read {source}", "dim"), 2) for source in answer.sources)
+        yield from (_indent(styled(f"{answer.prompt} dropped, {reason}", "yellow"), 2) for reason in answer.dropped)

@@ -1,1 +1,1 @@
-"""What each command does. Imported when a command runs, so that ``--help`` does not wait for it."""
+"""Command implementations, imported lazily to keep ``--help`` fast."""

@@ -1,4 +1,4 @@
-"""What a person can do about an Incident now, or until when they can leave it alone: the line ``Next:`` of ``show``."""
+"""Suggest the next step for an Incident: the ``Next:`` line of ``show``."""
 
 from __future__ import annotations
 
@@ -24,154 +24,168 @@ from incident_commander.history.reports.verdicts import standing, taken_back
 from incident_commander.history.words.commands import in_a_sentence
 from incident_commander.views.blockers import list_blocking_reasons
 
-_MORE = (Mode.OBSERVE, Mode.APPROVE, Mode.AUTO)
-"""Each allows more than the one before."""
-_AT_WORK = {
-    Phase.PENDING: "it waits for its turn",
-    Phase.DIAGNOSING: "its cause is looked for",
-    Phase.PLANNING: "it waits for a plan that can be carried out now",
-    Phase.VOTING: "the agents vote on the plan",
-    Phase.EXECUTING: "the plan is being carried out",
-    Phase.ROLLING_BACK: "what was changed is being taken back",
+_MODE_ORDER = (Mode.OBSERVE, Mode.APPROVE, Mode.AUTO)
+"""From the least to the most permissive."""
+_PHASE_DESCRIPTIONS = {
+    Phase.PENDING: "the Incident is queued",
+    Phase.DIAGNOSING: "diagnosis is in progress",
+    Phase.PLANNING: "waiting for an executable plan",
+    Phase.VOTING: "the agents are voting on the plan",
+    Phase.EXECUTING: "the plan is being applied",
+    Phase.ROLLING_BACK: "the change is being undone",
 }
 
 
 def advice(incident: Incident, program: str, now: datetime) -> str:
-    """One sentence, with the command where there is one. There is always something to say."""
+    """Return the next step in one sentence, with a command if one applies."""
     status, name = incident.status, f"{incident.metadata.name} -n {incident.metadata.namespace}"
     if incident.spec.claim is not None and not status.phase.terminal:
         return f"`{program} claim {name} --release` hands it back to the operator"
     if status.phase is Phase.AWAITING_APPROVAL:
         expires = status.approval.expires_at if status.approval is not None else None
-        until = f" until {clock(expires)}; after that nothing is done" if expires is not None else ""
-        return f"{_void_decision(incident)}`{program} approve {name}` (or reject){until}"
-    undo = f"; `{program} undo {name}` takes the change back" if _can_be_undone(incident) else ""
+        until = f" by {clock(expires)}, when the request expires" if expires is not None else ""
+        return f"{_describe_stale_decision(incident)}`{program} approve {name}` (or reject){until}"
+    undo = f"; `{program} undo {name}` reverts the change" if _can_be_undone(incident) else ""
     if status.phase is Phase.VERIFYING:
-        return f"nothing has to be done while it is measured{_until(incident, now)}{undo}{' now' if undo else ''}"
+        return f"no action needed during verification{_format_deadline(incident, now)}{undo}{' now' if undo else ''}"
     if status.phase is Phase.PLANNING and any(c.reason == Reason.SHARED_CAUSE_GROUPED for c in status.conditions):
         return "check the shared dependency; this Incident closes when the workload recovers"
     if not status.phase.terminal:
         acts = status.mode != Mode.OBSERVE and status.phase is not Phase.ROLLING_BACK
-        stop = f"; `{program} claim {name}` keeps the operator from changing anything" if acts else ""
-        return f"nothing has to be done yet: {_AT_WORK[status.phase]}{_until(incident, now)}{stop}"
+        stop = f"; `{program} claim {name}` stops automatic changes" if acts else ""
+        return f"no action needed yet: {_PHASE_DESCRIPTIONS[status.phase]}{_format_deadline(incident, now)}{stop}"
     if status.phase is Phase.ESCALATED:
-        way = _by_hand(incident, program) if status.outcome is Outcome.EXPIRED else _in_the_way(incident, program)
-        return f"a person has to look at this{way}{undo}"
+        hint = (
+            _suggest_manual_fix(incident, program)
+            if status.outcome is Outcome.EXPIRED
+            else _describe_blocker(incident, program)
+        )
+        return f"manual action required{hint}{undo}"
     if status.outcome is Outcome.RECOMMENDED:
-        return f"nothing was changed{_by_hand(incident, program)}"
+        return f"nothing was changed{_suggest_manual_fix(incident, program)}"
     if taken_back(incident) is not None and incident.spec.target_ref is not None:
-        allowed = f"`{allowing(incident.spec.target_ref)}` allows changes of it again"
-        return f"nothing more is done by itself; {allowed}{_again(incident, program)}"
+        allowed = f"`{allowing(incident.spec.target_ref)}` re-enables remediation"
+        return f"no further automatic action; {allowed}{_suggest_trigger(incident, program)}"
     if status.outcome in (Outcome.REJECTED, Outcome.ROLLED_BACK, Outcome.INCONCLUSIVE):
-        return f"nothing more is done by itself{_again(incident, program)}{undo}"
-    return f"nothing has to be done now{undo}"
+        return f"no further automatic action{_suggest_trigger(incident, program)}{undo}"
+    return f"no action needed{undo}"
 
 
 async def obstacle(desk: Desk, incident: Incident) -> str:
-    """Why no decision of a person can lead to anything now; empty when one can, or when Agents may not be read."""
+    """Explain why an approval would have no effect; return an empty string if it would, or Agents are unreadable."""
     status = incident.status
     if status.phase is Phase.PENDING or not status.phase.before_acting:
         return ""
     try:
         agents = await desk.agents()
     except (CommandError, ClusterError):
-        return ""  # the page is worth more than this line of it
+        return ""  # Optional data: show the page without it.
     voters = len(members_of(agents, desk.now()))
     if voters < MIN_MEMBERS:
         return (
-            f"nothing can be certified, so nothing will be carried out: {voters} Agents have a valid key, "
-            f"{MIN_MEMBERS} are needed; `kubectl get agents` shows what is there"
+            f"no plan can be certified or applied: {voters} Agents have a valid key, {MIN_MEMBERS} are needed; check "
+            "`kubectl get agents`"
         )
     if status.phase is not Phase.AWAITING_APPROVAL or status.plan is None:
         return ""
     if status.consensus.certificate is None:
-        return "the plan has no certificate, so an approval would lead to nothing"
+        return "the plan has no certificate, so an approval would have no effect"
     if flaw := flaw_of(status.consensus.certificate, incident, status.plan, agents, desk.now()):
         return (
-            f"an approval would lead to nothing: the certificate proves nothing any more ({flaw}); "
-            "after the time to decide has run out, people are asked"
+            f"an approval would have no effect: the certificate is no longer valid ({flaw}); the Incident escalates "
+            "when the approval request expires"
         )
     return ""
 
 
 async def allowed_since(desk: Desk, incident: Incident) -> str:
-    """What a policy that allows more by now than when the plan was made means for it; empty where none does."""
+    """Return a note if the policy has become more permissive since planning, or an empty string."""
     status, ref = incident.status, incident.spec.target_ref
-    waits = status.phase is Phase.AWAITING_APPROVAL
-    if ref is None or not (waits or status.outcome is Outcome.RECOMMENDED) or status.mode not in _MORE:
+    awaiting_approval = status.phase is Phase.AWAITING_APPROVAL
+    if (
+        ref is None
+        or not (awaiting_approval or status.outcome is Outcome.RECOMMENDED)
+        or status.mode not in _MODE_ORDER
+    ):
         return ""
     kind = kinds.kind_of(ref.api_version, ref.kind)
     try:
         target = await desk.cluster.get(kind, ref.namespace, ref.name) if kind is not None else {}
         policy = await read_policy(desk.cluster, incident, target)
     except ClusterError:
-        return ""  # the page is worth more than this line of it
-    if policy is None or _MORE.index(policy.spec.mode) <= _MORE.index(Mode(status.mode)):
+        return ""  # Optional data: show the page without it.
+    if policy is None or _MODE_ORDER.index(policy.spec.mode) <= _MODE_ORDER.index(Mode(status.mode)):
         return ""
-    now = f"; policy {policy.metadata.name} is in mode {policy.spec.mode} by now, which counts for new plans"
-    return f"{now}: this one still waits for a yes" if waits else f"{now}{_again(incident, desk.program)}"
+    note = f"; policy {policy.metadata.name} is now in mode {policy.spec.mode}, which applies to new plans"
+    return (
+        f"{note}: this one still needs approval"
+        if awaiting_approval
+        else f"{note}{_suggest_trigger(incident, desk.program)}"
+    )
 
 
-def _until(incident: Incident, now: datetime) -> str:
-    """What takes longer than it should is looked at anew, with no other end yet."""
+def _format_deadline(incident: Incident, now: datetime) -> str:
+    """Format the phase deadline, or return an empty string if it is unset or has passed."""
     deadline = incident.status.deadline
     return f", until {clock(deadline)} at the latest" if deadline is not None and deadline > now else ""
 
 
-def _by_hand(incident: Incident, program: str) -> str:
-    """How the plan that nobody carried out is carried out."""
+def _suggest_manual_fix(incident: Incident, program: str) -> str:
+    """Explain how to apply an unexecuted plan manually."""
     plan, name = incident.status.plan, f"{incident.metadata.name} -n {incident.metadata.namespace}"
     if plan is None:
-        return _again(incident, program)
+        return _suggest_trigger(incident, program)
     if plan.proposal_only:
         return f": `{program} proposal {name}` prints the change to make in git"
-    typed = in_a_sentence(plan)
+    commands = in_a_sentence(plan)
     return (
-        f"; to carry the plan out: {typed}" if typed else f"; `{program} show {name} -o wide` has each field to change"
+        f"; to apply the plan manually: {commands}"
+        if commands
+        else f"; `{program} show {name} -o wide` lists the fields to change"
     )
 
 
-def _again(incident: Incident, program: str) -> str:
-    """By which command it is looked at anew; empty where it cannot be asked for."""
+def _suggest_trigger(incident: Incident, program: str) -> str:
+    """Suggest ``trigger`` for a new plan, if it supports the target's kind."""
     ref = incident.spec.target_ref
     if ref is None or ref.kind not in {kind.kind for kind, _ in TARGETS}:
         return ""
-    return f"; `{program} trigger {_typed(ref)}` asks for a new plan"
+    return f"; `{program} trigger {_format_target_arguments(ref)}` requests a new plan"
 
 
-def _in_the_way(incident: Incident, program: str) -> str:
-    """What kept plans from being carried out and only a person can clear, with the command; empty otherwise."""
+def _describe_blocker(incident: Incident, program: str) -> str:
+    """Describe a blocker that only a user can clear, with the command; return an empty string if there is none."""
     ref, reasons = incident.spec.target_ref, list_blocking_reasons(incident)
     if "NamespaceBreakerTripped" in reasons:
         reset = f"{program} breaker reset -n {incident.metadata.namespace} --reason ..."
         return f"; fixes in this namespace are stopped until its circuit breaker is reset: `{reset}`"
     if "BreakerTripped" in reasons:
-        return f"; nothing is carried out until the circuit breaker is closed: `{program} breaker reset --reason ...`"
+        return f"; all fixes are stopped until the circuit breaker is reset: `{program} breaker reset --reason ...`"
     if UNDONE_BY_PERSON in reasons and ref is not None:
-        return f"; somebody took such a change back: `{allowing(ref)}` lets it be made again"
+        return f"; a user reverted an earlier fix: `{allowing(ref)}` re-enables remediation"
     if "NotOptedIn" in reasons and ref is not None:
         where = f" -n {ref.namespace}" if ref.namespace else ""
         label = f"kubectl label {ref.kind.lower()} {ref.name}{where} {LABEL_MANAGED}=true"
-        return f"; its target is not opted in: `{label}` lets the next plan be carried out"
+        return f"; its target is not opted in: `{label}` allows future fixes"
     return ""
 
 
-def _void_decision(incident: Incident) -> str:
-    """A decision that is stored and counts for nothing, because it is about another plan than the one that waits."""
-    said, plan = incident.spec.approval, incident.status.plan
-    if said is None or plan is None or said.plan_digest == plan.digest:
+def _describe_stale_decision(incident: Incident) -> str:
+    """Return a warning if the stored decision is for a different plan than the pending one."""
+    approval, plan = incident.spec.approval, incident.status.plan
+    if approval is None or plan is None or approval.plan_digest == plan.digest:
         return ""
     return (
-        f"the stored {said.decision} by {said.approver} is for {said.plan_digest[:19]}…, not for this plan "
-        f"({plan.digest[:19]}…), and counts for nothing; decide anew: "
+        f"the stored {approval.decision} by {approval.approver} is for {approval.plan_digest[:19]}…, not for this plan "
+        f"({plan.digest[:19]}…), and is ignored; decide again: "
     )
 
 
-def _typed(ref: TargetRef) -> str:
+def _format_target_arguments(ref: TargetRef) -> str:
     return f"{ref.kind.lower()}/{ref.name}" + (f" -n {ref.namespace}" if ref.namespace else "")
 
 
 def _can_be_undone(incident: Incident) -> bool:
-    """Whether a change stands of which something can be taken back."""
+    """Return True if a change is still applied and has a reversible step."""
     last = standing(incident)
     return last is not None and any(step.undo_possible for step in last.steps)

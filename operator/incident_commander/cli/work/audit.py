@@ -1,4 +1,4 @@
-"""audit verify: every event of a sink is looked at, and what is wrong is named."""
+"""``audit verify``: check the hash chains of a sink's events."""
 
 from __future__ import annotations
 
@@ -25,24 +25,28 @@ from incident_commander.history.audit.pending import mark_of
 from incident_commander.ports import EventSink
 from incident_commander.runtime.event_sinks import configured
 
-_SHOWN = 50
+_MAX_FINDINGS = 50
 
 
 def opened(source: str | None, sinks: Path | None) -> tuple[str, EventSink]:
-    """The sink, and what it is called. Raises ``CommandError`` and ``ConfigurationError``."""
+    """Open a sink and return it with its name. Raises ``CommandError`` or ``ConfigurationError``."""
     if source is not None and Path(source).is_file():
         return source, file.DRIVER.make({"path": source})
-    found = configured(sinks)
-    name = source or (next(iter(found)) if len(found) == 1 else "")
-    if name not in found:
-        there = f"there are {', '.join(found)}" if found else "no sink is set here, and there is no such file"
-        advice = "name a file with events, or a sink of the file that --sinks names"
-        raise CommandError(f"read the events of {source or 'a sink'}", there, advice, ExitCode.NOT_FOUND)
-    return name, found[name].make()
+    available = configured(sinks)
+    name = source or (next(iter(available)) if len(available) == 1 else "")
+    if name not in available:
+        problem = (
+            f"no matching sink; available sinks: {', '.join(available)}"
+            if available
+            else "no such file, and no sink is configured"
+        )
+        advice = "specify an event file, or a sink from the --sinks file"
+        raise CommandError(f"read the events of {source or 'a sink'}", problem, advice, ExitCode.NOT_FOUND)
+    return name, available[name].make()
 
 
 def verify_alone(source: str | None, sinks: Path | None, output: Output, session: Session) -> ExitCode:
-    """Without a cluster."""
+    """Verify a sink without a cluster."""
     try:
         name, sink = opened(source, sinks)
         return asyncio.run(_verify(console(), name, sink, None, output))
@@ -51,23 +55,26 @@ def verify_alone(source: str | None, sinks: Path | None, output: Output, session
 
 
 async def verify(desk: Desk, source: str | None, sinks: Path | None, output: Output) -> ExitCode:
-    """Compared with what the Incidents of the cluster say that the sink took."""
+    """Verify a sink against the deliveries recorded in the cluster's Incidents."""
     name, sink = opened(source, sinks)
-    desk.trying("read what the sink took, as the Incidents say")
-    taken: dict[str, Mapping[str, Recorded]] = {}
+    desk.trying("read the Incidents' audit delivery status")
+    deliveries: dict[str, Mapping[str, Recorded]] = {}
     keys: dict[str, str] = {}
     for incident in await desk.cluster.list(kinds.INCIDENT):
         marks = {sink: mark_of(incident, sink) for sink in fields.mapping(incident, "status", "recorded")}
         uid = fields.text(incident, "metadata", "uid")
-        taken[uid], keys[uid] = marks, f"{fields.namespace(incident)}/{fields.name(incident)}"
-    names = {known for marks in taken.values() for known in marks}
-    called = name if name in names or len(names) != 1 else next(iter(names))
-    if names and called not in names:
+        deliveries[uid], keys[uid] = marks, f"{fields.namespace(incident)}/{fields.name(incident)}"
+    names = {known for marks in deliveries.values() for known in marks}
+    sink_name = name if name in names or len(names) != 1 else next(iter(names))
+    if names and sink_name not in names:
         first = min(names)
-        advice = f"name one of them, with --sinks; for a copy write `{first}: {{type: file, path: ...}}` into that file"
-        raise desk.no(f"Incidents know {', '.join(sorted(names))}, not {name}", advice)
+        advice = (
+            f"use one of these sinks with --sinks; to verify a copy, add `{first}: {{type: file, path: ...}}` to "
+            "that file"
+        )
+        raise desk.no(f"the Incidents were delivered to {', '.join(sorted(names))}, not {name}", advice)
     desk.trying(f"read the events of {name}")
-    known = {uid: marks[called] for uid, marks in taken.items() if called in marks}
+    known = {uid: marks[sink_name] for uid, marks in deliveries.items() if sink_name in marks}
     return await _verify(desk.out, name, sink, known, output, keys)
 
 
@@ -75,38 +82,39 @@ async def _verify(
     out: Console,
     name: str,
     sink: EventSink,
-    taken: Mapping[str, Recorded] | None,
+    deliveries: Mapping[str, Recorded] | None,
     output: Output,
     keys: Mapping[str, str] = {},
 ) -> ExitCode:
-    """``keys``: of Incidents by UID, for those of which no event is left."""
+    """Verify the events and print the result. ``keys`` maps UIDs to names for Incidents with no events left."""
     chains = Chains()
-    findings = [one async for kept in sink.read() for one in chains.saw(kept)]
-    findings += chains.end(taken)
-    findings = [replace(one, incident=keys.get(one.incident, one.incident)) for one in findings]
+    findings = [finding async for event in sink.read() for finding in chains.saw(event)]
+    findings += chains.end(deliveries)
+    findings = [replace(finding, incident=keys.get(finding.incident, finding.incident)) for finding in findings]
     if not chains.events and not findings:
-        advice = "see whether it is the right place; an Incident that goes on is recorded at once"
-        raise CommandError(f"verify {name}", "there are no events in it", advice)
+        advice = "check that this is the right sink; events are written as soon as an Incident opens"
+        raise CommandError(f"verify {name}", "the sink has no events", advice)
     if output is Output.TABLE:
-        _show(out, name, chains, findings, compared=taken is not None)
+        _print_findings(out, name, chains, findings, compared=deliveries is not None)
     else:
-        told = {"verified": not findings, "events": chains.events, "incidents": chains.incidents}
-        print_data(out, {**told, "findings": [asdict(one) for one in findings]}, output)
+        summary = {"verified": not findings, "events": chains.events, "incidents": chains.incidents}
+        print_data(out, {**summary, "findings": [asdict(finding) for finding in findings]}, output)
     return ExitCode.NO if findings else ExitCode.DONE
 
 
-def _show(out: Console, name: str, chains: Chains, findings: list[Finding], *, compared: bool) -> None:
-    tampered = any(one.tampered for one in findings)
+def _print_findings(out: Console, name: str, chains: Chains, findings: list[Finding], *, compared: bool) -> None:
+    tampered = any(finding.tampered for finding in findings)
     verdict = ("NOT VERIFIED", "bold red") if tampered else ("INCOMPLETE", "bold yellow")
     count = f"  {chains.events} events of {chains.incidents} Incidents"
     out.print(Text.assemble(styled(name, "bold"), "  ", verdict if findings else ("VERIFIED", "bold green"), count))
     if not compared:
-        out.print(Text.assemble(("note: ", "bold"), "where each Incident ends only the cluster knows: --with-cluster"))
-    for one in findings[:_SHOWN]:
-        mark = ("✗ ", "bold red") if one.tampered else ("· ", "yellow")
-        number = f"  event {one.number}" if one.number else ""
+        out.print(Text.assemble(("note: ", "bold"), "add --with-cluster to also detect a truncated log"))
+    for finding in findings[:_MAX_FINDINGS]:
+        mark = ("✗ ", "bold red") if finding.tampered else ("· ", "yellow")
+        number = f"  event {finding.number}" if finding.number else ""
         out.print(
-            Text.assemble(mark, styled(f"{one.incident}{number}", "bold"), styled(f": {one.what}")), soft_wrap=True
+            Text.assemble(mark, styled(f"{finding.incident}{number}", "bold"), styled(f": {finding.what}")),
+            soft_wrap=True,
         )
-    if len(findings) > _SHOWN:
-        out.print(f"and {len(findings) - _SHOWN} more; -o json has all")
+    if len(findings) > _MAX_FINDINGS:
+        out.print(f"and {len(findings) - _MAX_FINDINGS} more; see -o json")

@@ -1,4 +1,4 @@
-"""audit restore: ended Incidents are made again, and left alone by everybody."""
+"""``audit restore``: recreate finished Incidents as inactive history."""
 
 from __future__ import annotations
 
@@ -26,95 +26,99 @@ _MANAGER = "incident-commander-restore"
 
 @dataclass(frozen=True, slots=True)
 class Wanted:
-    """Those that ended within so many days (0: all), and at most so many."""
+    """Selects up to ``count`` Incidents that finished in the last ``days`` days (0 for all)."""
 
     days: int
     count: int
     operator_namespace: str
-    """Where they are remembered."""
+    """The namespace of the history records."""
 
 
 async def restore(desk: Desk, source: str | None, sinks: Path | None, wanted: Wanted, *, dry_run: bool) -> ExitCode:
-    """Read everything first: what does not fit together is not made again."""
+    """Verify the whole audit log, then restore the Incidents whose events are intact."""
     name, sink = opened(source, sinks)
     desk.trying(f"read the events of {name}")
     chains, archive = Chains(), Archive(oldest(desk.now(), wanted.days), wanted.count)
     findings: list[Finding] = []
-    async for kept in sink.read():
-        findings += chains.saw(kept)
-        archive.saw(kept)
+    async for event in sink.read():
+        findings += chains.saw(event)
+        archive.saw(event)
     findings += chains.end()
-    doubtful = {one.uid for one in findings if one.tampered}
+    tampered = {finding.uid for finding in findings if finding.tampered}
     results: Counter[str] = Counter()
-    back: list[Ended] = []
-    for ended in archive.ended(doubtful):
-        result = await (_would_be(desk, ended) if dry_run else _restore(desk, ended))
+    restored: list[Ended] = []
+    for ended in archive.ended(tampered):
+        result = await (_preview_restore(desk, ended) if dry_run else _restore(desk, ended))
         results[result] += 1
-        back += [ended] if result in (_RESTORED, _THERE) else []
+        restored += [ended] if result in (_RESTORED, _ALREADY_PRESENT) else []
         desk.out.print(styled(f"{ended.key}  {ended.at:%Y-%m-%d %H:%M}  {result}"), soft_wrap=True)
     for key in sorted(archive.open.values()):
-        desk.out.print(styled(f"{key}  was not over: what still fires opens a new one", "dim"), soft_wrap=True)
-    for one in findings:
-        if one.tampered:
-            desk.out.print(styled(f"{one.incident}  left out: event {one.number}: {one.what}", "red"), soft_wrap=True)
-    there, total = results[_THERE], results.total()
-    done = results[_RESTORED] + results[_WOULD_BE]
-    known = f"; {there} {'is' if there == 1 else 'are'} there already" if there else ""
-    desk.out.print(styled(f"{done} of {total}{' would be' if dry_run else ''} restored{known}", "bold"))
-    if back and not dry_run:
-        await _remember(desk, back, wanted.operator_namespace)
-    return ExitCode.NO if doubtful or done + there < total else ExitCode.DONE
+        desk.out.print(
+            styled(f"{key}  skipped: still open; a firing alert opens a new Incident", "dim"), soft_wrap=True
+        )
+    for finding in findings:
+        if finding.tampered:
+            desk.out.print(
+                styled(f"{finding.incident}  skipped: event {finding.number}: {finding.what}", "red"), soft_wrap=True
+            )
+    existing, total = results[_ALREADY_PRESENT], results.total()
+    done = results[_RESTORED] + results[_WOULD_RESTORE]
+    note = f"; {existing} already present" if existing else ""
+    desk.out.print(styled(f"{done} of {total}{' would be' if dry_run else ''} restored{note}", "bold"))
+    if restored and not dry_run:
+        await _store_records(desk, restored, wanted.operator_namespace)
+    return ExitCode.NO if tampered or done + existing < total else ExitCode.DONE
 
 
-async def _remember(desk: Desk, back: Sequence[Ended], namespace: str) -> None:
-    """The records of the last year, but for those that outlasted their Incidents: they know more."""
-    desk.trying("remember what was restored")
+async def _store_records(desk: Desk, restored: Sequence[Ended], namespace: str) -> None:
+    """Add history records for the last year. Existing records are more complete and are not replaced."""
+    desk.trying("store the history records of the restored Incidents")
     months = months_until(month_of(desk.now()))
     records = Records(desk.cluster, namespace)
     try:
         known = {record.uid for record in (await read_records(desk.cluster, namespace, months))[0]}
-        for ended in back:
+        for ended in restored:
             record = record_again(ended.incident()) if ended.uid not in known else None
             if record is not None and month_of(record.ended) in months:
                 await records.add(record)
     except (NotFound, Forbidden) as error:
-        needed = "the chart must be installed, and the Role incident-commander-memory-writer be yours; then repeat"
-        desk.out.print(styled(f"They are not remembered yet, since {error}: {needed}"), soft_wrap=True)
+        advice = "install the chart, bind Role incident-commander-memory-writer to your user and retry"
+        desk.out.print(styled(f"History records were not stored ({error}): {advice}"), soft_wrap=True)
 
 
-_RESTORED, _THERE, _WOULD_BE = "restored", "is there already", "would be restored"
+_RESTORED, _ALREADY_PRESENT, _WOULD_RESTORE = "restored", "already present", "would be restored"
 
 
-async def _would_be(desk: Desk, ended: Ended) -> str:
+async def _preview_restore(desk: Desk, ended: Ended) -> str:
     namespace, _, name = ended.key.partition("/")
     try:
-        there = await desk.cluster.get(kinds.INCIDENT, namespace, name)
+        existing = await desk.cluster.get(kinds.INCIDENT, namespace, name)
     except NotFound:
-        return _WOULD_BE
-    known = (fields.text(there, "metadata", "uid"), fields.text(there, "metadata", "labels", LABEL_RESTORED))
-    return _THERE if ended.uid in known else "another Incident has its name"
+        return _WOULD_RESTORE
+    uids = (fields.text(existing, "metadata", "uid"), fields.text(existing, "metadata", "labels", LABEL_RESTORED))
+    return _ALREADY_PRESENT if ended.uid in uids else "another Incident has its name"
 
 
 async def _restore(desk: Desk, ended: Ended) -> str:
-    """What came of it. An Incident whose status is missing after a broken run gets it now."""
+    """Restore one Incident and return the result. Also fills in a status missing after an interrupted run."""
     body, status = made_again(ended.incident())
-    where = (kinds.INCIDENT, fields.namespace(body), fields.name(body))
+    location = (kinds.INCIDENT, fields.namespace(body), fields.name(body))
     desk.trying(f"restore Incident {ended.key}")
     try:
         try:
-            await desk.cluster.create(*where[:2], body, field_manager=_MANAGER)
+            await desk.cluster.create(*location[:2], body, field_manager=_MANAGER)
         except AlreadyExists:
-            there = await desk.cluster.get(*where)
-            if fields.text(there, "metadata", "labels", LABEL_RESTORED) != ended.uid:
-                same = fields.text(there, "metadata", "uid") == ended.uid
-                return _THERE if same else "another Incident has its name"
-            if fields.text(there, "status", "phase") not in ("", Phase.PENDING):
-                return _THERE
+            existing = await desk.cluster.get(*location)
+            if fields.text(existing, "metadata", "labels", LABEL_RESTORED) != ended.uid:
+                same = fields.text(existing, "metadata", "uid") == ended.uid
+                return _ALREADY_PRESENT if same else "another Incident has its name"
+            if fields.text(existing, "status", "phase") not in ("", Phase.PENDING):
+                return _ALREADY_PRESENT
         await desk.cluster.patch(
-            *where, {"status": status}, patch_type=PatchType.MERGE, subresource="status", field_manager=_MANAGER
+            *location, {"status": status}, patch_type=PatchType.MERGE, subresource="status", field_manager=_MANAGER
         )
     except NotFound:
-        return f"there is no namespace {where[1]}: create it, then repeat"
+        return f"namespace {location[1]} does not exist: create it and retry"
     except Invalid as error:
         return f"refused: {error}"
     return _RESTORED

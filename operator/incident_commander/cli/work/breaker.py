@@ -21,26 +21,28 @@ _TRIPPED = "Tripped"
 
 
 async def status(desk: Desk, operator_namespace: str) -> None:
-    """Whether it is tripped, since when and why."""
-    stored = await _read(desk, operator_namespace)
+    """Print which circuit breakers are tripped, since when and why."""
+    stored = await _read_config_map(desk, operator_namespace)
     data = fields.strings(stored, "data")
     namespaces = list_tripped_namespaces(parse_breaker(data))
     for name in namespaces:
-        desk.out.print(Text.assemble(("Stopped", "bold red"), styled(f" in namespace {name} {_stopped(stored, name)}")))
+        desk.out.print(
+            Text.assemble(("Stopped", "bold red"), styled(f" in namespace {name} {_describe_trip(stored, name)}"))
+        )
         desk.tell_command("To resume", f"{desk.program} breaker reset -n {name} --reason ...")
     if data.get("state") == _TRIPPED:
-        desk.out.print(Text.assemble(("Stopped", "bold red"), styled(f" {_stopped(stored)}")))
-        desk.tell_command("Nothing is carried out until", f"{desk.program} breaker reset --reason ...")
+        desk.out.print(Text.assemble(("Stopped", "bold red"), styled(f" {_describe_trip(stored)}")))
+        desk.tell_command("To resume fixes", f"{desk.program} breaker reset --reason ...")
         return
     elsewhere = " for all other namespaces" if namespaces else ""
-    desk.out.print(Text.assemble(("closed", "bold green"), f"{elsewhere}; plans may be carried out"))
+    desk.out.print(Text.assemble(("closed", "bold green"), f"{elsewhere}; fixes are allowed"))
     if data.get("resetAt"):
         desk.out.print(styled(f"Last reset at {data['resetAt']} by {data.get('resetBy', 'unknown')}."))
 
 
 async def reset(desk: Desk, operator_namespace: str, *, reason: str, yes: bool, scope: str | None = None) -> None:
     """Reset the breaker of the namespace ``scope``, or of the cluster. Earlier attempts no longer count."""
-    stored = await _read(desk, operator_namespace)
+    stored = await _read_config_map(desk, operator_namespace)
     data = fields.strings(stored, "data")
     desk.trying("reset the circuit breaker")
     breaker = parse_breaker(data)
@@ -48,10 +50,10 @@ async def reset(desk: Desk, operator_namespace: str, *, reason: str, yes: bool, 
     others = [f"{desk.program} breaker reset{f' -n {name}' if name else ''}" for name in tripped if name != scope]
     if scope not in tripped:
         where = f"namespace {scope}" if scope else "the cluster"
-        advice = f"another breaker is: `{others[0]}`" if others else "nothing has to be done"
-        raise desk.no(f"it is not tripped for {where}", advice)
-    desk.out.print(styled(f"Stopped {_stopped(stored, scope)}"))
-    desk.confirm("Close the circuit breaker, so that plans are carried out again?", yes=yes)
+        advice = f"another breaker is tripped: `{others[0]}`" if others else "no action needed"
+        raise desk.no(f"the breaker is not tripped for {where}", advice)
+    desk.out.print(styled(f"Stopped {_describe_trip(stored, scope)}"))
+    desk.confirm("Reset the circuit breaker and resume fixes?", yes=yes)
     user = await desk.username()
     desk.trying("reset the circuit breaker")
     changed = {
@@ -63,15 +65,15 @@ async def reset(desk: Desk, operator_namespace: str, *, reason: str, yes: bool, 
     }
     changed = {scope_key(key, scope): value for key, value in changed.items()}
     await desk.merge(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP, {"data": changed}, FIELD_MANAGER)
-    desk.out.print(styled(f"Closed by {user}."))
+    desk.out.print(styled(f"Reset by {user}."))
     for command in others:
         desk.tell_command("Another breaker is still tripped", command)
 
 
-def _stopped(stored: Object, scope: str | None = None) -> str:
-    """By whom, when and why: ``by the circuit breaker at 2026-03-01 11:00:00Z: 3 of the last 5 attempts failed``.
+def _describe_trip(stored: Object, scope: str | None = None) -> str:
+    """Describe a trip, as in ``by the circuit breaker at 2026-03-01 11:00:00Z: 3 of the last 5 attempts failed``.
 
-    A person writes neither name nor time: the API server knows the program, and when.
+    A manual trip records no author or time, so these come from ``managedFields``.
     """
     data = {key: fields.text(stored, "data", scope_key(key, scope)) for key in ("trippedAt", "reason")}
     entries = [
@@ -81,7 +83,7 @@ def _stopped(stored: Object, scope: str | None = None) -> str:
     ]
     last = max(entries, key=lambda entry: fields.text(entry, "time"), default={})
     manager = fields.text(last, "manager") or (FIELD_MANAGER_EXECUTOR if data["trippedAt"] else "")
-    by = "the circuit breaker" if manager == FIELD_MANAGER_EXECUTOR else f"a person ({manager or 'unknown program'})"
+    by = "the circuit breaker" if manager == FIELD_MANAGER_EXECUTOR else f"a user ({manager or 'unknown client'})"
     at = fields.parse_moment(
         data.get("trippedAt", "") if manager == FIELD_MANAGER_EXECUTOR else fields.text(last, "time")
     )
@@ -89,7 +91,7 @@ def _stopped(stored: Object, scope: str | None = None) -> str:
     return f"by {by}{when}: {data.get('reason') or 'no reason is recorded'}"
 
 
-async def _read(desk: Desk, operator_namespace: str) -> Object:
+async def _read_config_map(desk: Desk, operator_namespace: str) -> Object:
     desk.trying(f"read ConfigMap {operator_namespace}/{BREAKER_CONFIG_MAP}")
     try:
         return await desk.cluster.get(kinds.CONFIG_MAP, operator_namespace, BREAKER_CONFIG_MAP)
@@ -100,7 +102,7 @@ async def _read(desk: Desk, operator_namespace: str) -> Object:
 
 
 async def _require_installed(desk: Desk) -> None:
-    """Without a record the breaker never tripped, or there is nothing that it could stop."""
+    """Raise if the operator is not installed, so that a missing ConfigMap is not reported as a closed breaker."""
     desk.trying("find Incident Commander in this cluster")
     try:
         await desk.cluster.list(kinds.REMEDIATION_POLICY)

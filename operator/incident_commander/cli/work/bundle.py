@@ -1,4 +1,4 @@
-"""Records and writes."""
+"""``bundle``: capture evidence and write it to a directory."""
 
 from __future__ import annotations
 
@@ -28,54 +28,54 @@ from incident_commander.evidence.scope import CAPTURE_LIMITS, RECORDED
 from incident_commander.history.changes.memory import Memory
 from incident_commander.ports import Object
 
-_GAPS_SHOWN = 10
-ADVICE = "`kubectl get namespaces` shows what there is; -n names another"
+_MAX_GAPS = 10
+ADVICE = "list namespaces with `kubectl get namespaces` and select one with -n"
 
 
 async def write(
     desk: Desk, name: str | None, also: Sequence[str], directory: Path | None, addresses: Addresses
 ) -> ExitCode:
-    """A bundle of the namespace; with an Incident, of the namespace of its target. ``also``: all that were named.
+    """Write a bundle of the current namespace, or that of the Incident's target, plus the namespaces in ``also``.
 
-    ``FORBIDDEN`` when its pods may not be read, as of a diagnosis; when nothing may be, nothing is written.
+    Exits with ``FORBIDDEN`` if pods cannot be read. If nothing can be read, no bundle is written.
     """
     incident: Object | None = None
     target: TargetRef | None = None
     namespace = desk.namespace
     if name is not None:
-        incident, read = await desk.incident(name)
-        target = read.spec.target_ref
+        incident, parsed = await desk.incident(name)
+        target = parsed.spec.target_ref
         namespace = (target.namespace if target is not None else None) or namespace
     namespaces = list(dict.fromkeys([namespace, *also]))
     now = desk.now()
-    place = directory or Path(f"{name or namespace}-{now:%Y%m%dT%H%M%SZ}")
-    desk.trying(f"write the bundle {place}")
-    for one in namespaces:
-        await desk.namespace_must_exist(one, ADVICE)
-    if place.exists() or place.is_symlink():
-        raise desk.no("something of that name is there already", "choose another folder with -o")
-    with progress(console(stderr=True), f"asking {addresses.named()}, then writing {place}"):
+    path = directory or Path(f"{name or namespace}-{now:%Y%m%dT%H%M%SZ}")
+    desk.trying(f"write the bundle {path}")
+    for requested in namespaces:
+        await desk.namespace_must_exist(requested, ADVICE)
+    if path.exists() or path.is_symlink():
+        raise desk.no("the path already exists", "choose another directory with -o")
+    with progress(console(stderr=True), f"querying {addresses.named()}, then writing {path}"):
         record = await _record(desk, namespaces, target, incident, addresses)
         refusal = (
             next((gap for gap in record.gaps if "Forbidden" in gap), "") if kinds.POD not in record.objects else ""
         )
         if refusal and not any(objects for kind, objects in record.objects.items() if kind != kinds.INCIDENT):
-            advice = "ask for the right to read the namespace, or use another --context; nothing was written"
-            raise CommandError(desk.tried, f"nothing may be read: {refusal}", advice, ExitCode.FORBIDDEN)
+            advice = "request read access to the namespace, or use another --context; nothing was written"
+            raise CommandError(desk.tried, f"all reads were denied: {refusal}", advice, ExitCode.FORBIDDEN)
         try:
-            write_bundle(place, record, Redactor(secrets.token_bytes(32)))
+            write_bundle(path, record, Redactor(secrets.token_bytes(32)))
         except BundleError as error:
-            raise desk.no(str(error), _where_else(error, place)) from error
-    _tell(desk, place, record)
+            raise desk.no(str(error), _suggest_output_fix(error, path)) from error
+    _print_summary(desk, path, record)
     return ExitCode.FORBIDDEN if refusal else ExitCode.DONE
 
 
-def _where_else(error: BundleError, place: Path) -> str:
+def _suggest_output_fix(error: BundleError, path: Path) -> str:
     cause = error.__cause__
     if isinstance(cause, OSError) and cause.errno in (errno.ENOSPC, errno.EDQUOT):
-        above = shlex.quote(str(place.parent.absolute()))
-        return f"the disk of {above} is full, or your share of it (`df -h {above}`): free space, or use -o on another"
-    return "choose another folder with -o"
+        parent = shlex.quote(str(path.parent.absolute()))
+        return f"the disk or quota for {parent} is full (`df -h {parent}`): free space, or choose another disk with -o"
+    return "choose another directory with -o"
 
 
 async def _record(
@@ -83,10 +83,10 @@ async def _record(
 ) -> Record:
     cluster = RecordingCluster(desk.cluster)
     active = await alerts_of(addresses, *namespaces)
-    async with prometheus(addresses) as asked:
-        metrics = RecordingMetrics(asked) if asked is not None else None
-        # Without a target everything in the namespace is asked for, so that the bundle answers later questions.
-        found = [
+    async with prometheus(addresses) as client:
+        metrics = RecordingMetrics(client) if client is not None else None
+        # Capture the whole namespace, so that any target in it can be diagnosed later.
+        captures = [
             await gather(
                 None,
                 cluster=cluster,
@@ -102,25 +102,25 @@ async def _record(
     record = recorded(
         cluster,
         metrics,
-        captured_at=found[0].captured_at,
+        captured_at=captures[0].captured_at,
         namespaces=namespaces,
         source=f"incident-commander {version('incident-commander')}",
         target=target,
         alerts=active.answered,
-        versions=[version for evidence in found for version in evidence.versions],
-        gaps=list(dict.fromkeys([*(gap for evidence in found for gap in evidence.gaps), *active.gaps])),
+        versions=[version for evidence in captures for version in evidence.versions],
+        gaps=list(dict.fromkeys([*(gap for evidence in captures for gap in evidence.gaps), *active.gaps])),
     )
     return record if incident is None else replace(record, objects={**record.objects, kinds.INCIDENT: [incident]})
 
 
-def _tell(desk: Desk, place: Path, record: Record) -> None:
-    objects = sum(len(found) for found in record.objects.values())
-    series = sum(len(found) for found in record.series.values())
+def _print_summary(desk: Desk, path: Path, record: Record) -> None:
+    objects = sum(len(items) for items in record.objects.values())
+    series = sum(len(items) for items in record.series.values())
     counts = f"{objects} objects, {len(record.logs)} logs, {series} series, {len(record.alerts or [])} alerts"
-    desk.out.print(styled(f"{place}: {counts}."))
-    for gap in record.gaps[:_GAPS_SHOWN]:
-        desk.out.print(styled(f"not read: {gap}", "yellow"))
-    if len(record.gaps) > _GAPS_SHOWN:
-        desk.out.print(styled(f"and {len(record.gaps) - _GAPS_SHOWN} more, in bundle.json", "yellow"))
-    desk.out.print(styled("Secrets were taken out by rules: read it before you pass it on."))
-    desk.tell_command("Diagnose it", f"incident-commander diagnose bundle {shlex.quote(str(place))}")
+    desk.out.print(styled(f"{path}: {counts}."))
+    for gap in record.gaps[:_MAX_GAPS]:
+        desk.out.print(styled(f"missing evidence: {gap}", "yellow"))
+    if len(record.gaps) > _MAX_GAPS:
+        desk.out.print(styled(f"and {len(record.gaps) - _MAX_GAPS} more, in bundle.json", "yellow"))
+    desk.out.print(styled("Known secret patterns were redacted. Review the bundle before sharing it."))
+    desk.tell_command("Diagnose it", f"incident-commander diagnose bundle {shlex.quote(str(path))}")

@@ -1,4 +1,4 @@
-"""changes: what the journal remembers."""
+"""``changes``: list entries of the change journal."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from incident_commander.guards.undone_changes import MemoryForPeople
 from incident_commander.history.changes.watched import WATCHED
 from incident_commander.ports import Version
 
-_SHORTS = {
+_SHORT_NAMES = {
     kinds.CONFIG_MAP: ("cm",),
     kinds.INGRESS: ("ing",),
     kinds.LIMIT_RANGE: ("limits",),
@@ -32,52 +32,54 @@ _SHORTS = {
 
 
 async def changes(desk: Desk, about: str | None, since: str, operator_namespace: str, output: Output) -> None:
-    """The newest first. ``about`` is KIND/NAME, or KIND for all of a kind."""
-    back = span(since, "--since", f"look back {since!r}")
-    where = None if desk.everywhere else desk.namespace
-    desk.trying("read the journal of changes")
-    moment = desk.now() - back
+    """Print changes, newest first. ``about`` filters by KIND/NAME or KIND."""
+    period = span(since, "--since", f"look back {since!r}")
+    namespace = None if desk.everywhere else desk.namespace
+    desk.trying("read the change journal")
+    start = desk.now() - period
     memory = MemoryForPeople(desk.cluster, desk.now, operator_namespace)
     try:
-        found, notes = await memory.since(where, moment), await memory.findings(moment)
+        versions, notes = await memory.since(namespace, start), await memory.findings(start)
     except Forbidden as error:
         raise CommandError(
             desk.tried,
             str(error),
-            f"ask for it: `kubectl create rolebinding NAME -n {operator_namespace} "
-            "--role=incident-commander-changes-reader --user=YOU`; it shows what was changed in all namespaces",
+            f"request access: `kubectl create rolebinding NAME -n {operator_namespace} "
+            "--role=incident-commander-changes-reader --user=YOU`; this Role can read changes in all namespaces",
             ExitCode.FORBIDDEN,
         ) from error
     if about is not None:
-        found = _about(desk, found, about)
-    told = edits(found, moment)
+        versions = _filter_versions(desk, versions, about)
+    entries = edits(versions, start)
     if output is not Output.TABLE:
-        print_data(desk.out, {"changes": [edit.to_json() for edit in told], "notes": list(notes)}, output)
+        print_data(desk.out, {"changes": [edit.to_json() for edit in entries], "notes": list(notes)}, output)
         return
-    desk.out.print(ChangesView(told, desk.now()) if told else styled(_nothing(desk, about, since)))
+    desk.out.print(ChangesView(entries, desk.now()) if entries else styled(_describe_no_changes(desk, about, since)))
     for note in notes:
         desk.out.print(styled(f"Note: {note}.", "dim"))
 
 
-def _nothing(desk: Desk, about: str | None, since: str) -> str:
-    what = f"No change of {about}" if about else "No change"
-    place = "in any namespace" if desk.everywhere else f"in namespace {desk.namespace}; -A looks in all"
-    return f"{what} is remembered of the last {since} {place}."
+def _describe_no_changes(desk: Desk, target: str | None, since: str) -> str:
+    subject = f"No changes to {target}" if target else "No changes"
+    scope = "in any namespace" if desk.everywhere else f"in namespace {desk.namespace}; use -A for all namespaces"
+    return f"{subject} recorded in the last {since} {scope}."
 
 
-def _about(desk: Desk, versions: Sequence[Version], about: str) -> list[Version]:
-    """Those of one object, or of one kind. A misspelt kind must not read as one that was not changed."""
-    word, _, name = about.partition("/")
+def _filter_versions(desk: Desk, versions: Sequence[Version], target: str) -> list[Version]:
+    """Filter versions by KIND or KIND/NAME. An unknown kind is an error, so that a typo is not read as no changes."""
+    kind_name, _, name = target.partition("/")
     known = {*WATCHED, *(version.kind for version in versions)}
-    wanted = {kind for kind in known if word.lower() in _words(kind)}
-    if not wanted:
-        near = get_close_matches(word.lower(), [kind.kind.lower() for kind in known], n=1)
-        advice = f"did you mean {near[0]}?" if near else "docs/changes.md lists what is remembered"
-        raise CommandError(f"tell changes of {about!r}", f"{word!r} is no kind of which any is", advice, ExitCode.USAGE)
-    return [version for version in versions if version.kind in wanted and name in ("", version.name)]
+    matching = {kind for kind in known if kind_name.lower() in _list_aliases(kind)}
+    if not matching:
+        suggestions = get_close_matches(kind_name.lower(), [kind.kind.lower() for kind in known], n=1)
+        advice = f"did you mean {suggestions[0]}?" if suggestions else "docs/changes.md lists the recorded kinds"
+        raise CommandError(
+            f"list changes to {target!r}", f"{kind_name!r} is not a recorded kind", advice, ExitCode.USAGE
+        )
+    return [version for version in versions if version.kind in matching and name in ("", version.name)]
 
 
-def _words(kind: Kind) -> tuple[str, ...]:
-    """As kubectl knows it."""
-    shorts = {**dict(TARGETS), **_SHORTS}
+def _list_aliases(kind: Kind) -> tuple[str, ...]:
+    """Return the names that kubectl accepts for a kind."""
+    shorts = {**dict(TARGETS), **_SHORT_NAMES}
     return (kind.kind.lower(), kind.plural, kind.resource, *shorts.get(kind, ()))

@@ -1,4 +1,4 @@
-"""claim and snooze: a person works on it, or wants to be left alone with it for a while."""
+"""``claim`` and ``snooze``: take over an Incident, or pause its reminders."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""approve and reject: what a person decides is written to ``spec``, under the person's own name."""
+"""``approve`` and ``reject``: record a user's decision in the Incident's ``spec``."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ FIELD_MANAGER = "kubectl-incident"
 
 
 class Verdict(enum.StrEnum):
-    """As ``spec.approval.decision`` has it."""
+    """The values of ``spec.approval.decision``."""
 
     APPROVE = "Approve"
     REJECT = "Reject"
@@ -48,7 +48,7 @@ async def decide(
     reason: str,
     yes: bool,
 ) -> None:
-    """Approve or reject the plan that waits, after showing it. Only what was shown is approved."""
+    """Show the pending plan, then approve or reject exactly that plan."""
     _, incident = await desk.incident(name)
     desk.trying(f"{verdict.lower()} the plan of Incident {incident.key}")
     delay = ""
@@ -77,10 +77,15 @@ async def _verify_certificate(desk: Desk, incident: Incident, plan: Plan) -> Non
     certificate = check_certificate(incident, plan, agents, desk.now())
     if agents is None:
         desk.out.print(
-            Text(f"Not verified: you may not read the Agents; the executor verifies it all the same. {TO_VERIFY}.")
+            Text(
+                "Not verified: you lack permission to read Agents. The executor still verifies the signatures. "
+                f"{TO_VERIFY}."
+            )
         )
     else:
-        desk.out.print(Text(f"Verified: their signatures hold, until {clock(certificate.expires_at)}.", style="green"))
+        desk.out.print(
+            Text(f"Verified: the signatures are valid until {clock(certificate.expires_at)}.", style="green")
+        )
 
 
 @contextmanager

@@ -1,4 +1,4 @@
-"""An Incident that was exported to a file, alone or among others."""
+"""Read one Incident from an exported file."""
 
 from __future__ import annotations
 
@@ -11,16 +11,16 @@ from incident_commander.cli.work.session import read_as
 
 
 def exported(file: Path, name: str | None, namespace: str | None, tried: str) -> Incident:
-    """The one in the file that is meant. Raises ``CommandError``."""
-    found = [read_as(Incident, item, tried) for item in read_objects(file) if item.get("kind") == "Incident"]
-    if not found:
-        raise CommandError(tried, "there is no Incident in it", "export one: `kubectl get incident NAME -o yaml`")
-    chosen = [i for i in found if name in (None, i.metadata.name) and namespace in (None, i.metadata.namespace)]
-    if len(chosen) != 1:
+    """Return the only Incident in the file that matches the name and namespace. Raises ``CommandError``."""
+    incidents = [read_as(Incident, item, tried) for item in read_objects(file) if item.get("kind") == "Incident"]
+    if not incidents:
+        raise CommandError(tried, "the file contains no Incident", "export one: `kubectl get incident NAME -o yaml`")
+    matching = [i for i in incidents if name in (None, i.metadata.name) and namespace in (None, i.metadata.namespace)]
+    if len(matching) != 1:
         raise CommandError(
             tried,
-            f"{len(chosen)} of its {len(found)} Incidents are meant",
-            "name one: NAME -n NAMESPACE -f FILE",
+            f"{len(matching)} of the file's {len(incidents)} Incidents match",
+            "select one: NAME -n NAMESPACE -f FILE",
             ExitCode.USAGE,
         )
-    return chosen[0]
+    return matching[0]

@@ -1,4 +1,4 @@
-"""Errors for people: what was tried, what was found, what to do next; and the exit code."""
+"""CLI errors (operation, cause and next step) and exit codes."""
 
 from __future__ import annotations
 
@@ -12,90 +12,94 @@ from incident_commander import errors
 from incident_commander.api import kinds
 from incident_commander.cli.render.text import folded, safe_lines
 
-INSTALL = "install the chart: `kubectl get crd incidents.incidentcommander.io` shows whether its resources are there"
+INSTALL = "install the chart; check for its CRDs with `kubectl get crd incidents.incidentcommander.io`"
 _NOT_FOUND = re.compile(r'(?P<resource>[a-z0-9.-]+) "(?P<name>[^"]+)" not found')
-_LABEL = len("error: ")
+_LABEL_WIDTH = len("error: ")
 
 
 class ExitCode(enum.IntEnum):
-    """Documented in ``--help`` and docs; scripts may rely on them."""
+    """Stable exit codes that scripts may rely on."""
 
     DONE = 0
     NO = 1
-    """The answer is no: verification failed, the Incident is not in a state for that, a person said no."""
+    """A check failed, the Incident's state does not allow the action, or the user declined."""
     USAGE = 2
     NOT_FOUND = 3
     FORBIDDEN = 4
     CLUSTER = 5
-    """The API server is away, overloaded, or refused the object."""
+    """The API server is unavailable or overloaded, or rejected the object."""
     UNDECIDED = 6
-    """verify: nothing was decided yet, so there is nothing to verify, and nothing is wrong."""
+    """verify: there is no decision to verify yet. This is not a failure."""
     WRONG_POLICY = 7
-    """notify --dry-run: a NotificationPolicy does not say what it should, such as one whose destination is unknown."""
+    """notify --dry-run: a NotificationPolicy is invalid, for example because of an unknown destination."""
 
 
 class CommandError(errors.IncidentCommanderError):
-    """Ends a command. Each part is a sentence without a full stop."""
+    """A fatal command error: the operation (``tried``), its cause (``found``) and advice, without full stops."""
 
     def __init__(self, tried: str, found: str, advice: str, code: ExitCode = ExitCode.NO) -> None:
         super().__init__(found)
         self.tried, self.found, self.advice, self.code = tried, found, advice, code
 
     def show(self, console: Console) -> None:
-        """Three parts on the console, which is standard error."""
-        said = (("error:", "bold red", f"cannot {self.tried}"), ("found:", "bold", self.found))
-        for label, style, text in (*said, ("next:", "bold", self.advice)):
-            width = console.width - _LABEL
-            lines = [line for whole in safe_lines(text) for line in folded(whole, width)]
-            for place, line in enumerate(lines):
-                head = label if place == 0 else ""
-                console.print(Text.assemble((f"{head:{_LABEL}}", style), line), soft_wrap=True)
+        """Print the operation, the cause and the next step."""
+        parts = (("error:", "bold red", f"cannot {self.tried}"), ("cause:", "bold", self.found))
+        for label, style, text in (*parts, ("next:", "bold", self.advice)):
+            width = console.width - _LABEL_WIDTH
+            lines = [line for paragraph in safe_lines(text) for line in folded(paragraph, width)]
+            for index, line in enumerate(lines):
+                head = label if index == 0 else ""
+                console.print(Text.assemble((f"{head:{_LABEL_WIDTH}}", style), line), soft_wrap=True)
 
 
 def explain(
     error: errors.IncidentCommanderError, tried: str, program: str, namespace: str | None = None
 ) -> CommandError:
-    """The same error for people, with advice that fits."""
-    found = str(error) or type(error).__name__
+    """Convert an error into a ``CommandError`` with suitable advice and exit code."""
+    message = str(error) or type(error).__name__
     match error:
         case CommandError():
             return error
         case errors.NotFound():
-            return CommandError(tried, found, _for_missing(found, namespace, program), ExitCode.NOT_FOUND)
+            return CommandError(tried, message, _suggest_lookup(message, namespace, program), ExitCode.NOT_FOUND)
         case errors.Forbidden():
             return CommandError(
                 tried,
-                found,
-                "ask for this right, or use another --context; `kubectl auth whoami` says who you are",
+                message,
+                "request this permission or use another --context; check your identity with `kubectl auth whoami`",
                 ExitCode.FORBIDDEN,
             )
         case errors.Conflict():
-            return CommandError(tried, found, "it changed meanwhile: look again, then repeat", ExitCode.CLUSTER)
+            return CommandError(
+                tried, message, "the object was modified concurrently; review it and retry", ExitCode.CLUSTER
+            )
         case errors.Invalid() | errors.AlreadyExists():
-            return CommandError(tried, found, "correct what the API server names, then repeat", ExitCode.CLUSTER)
+            return CommandError(
+                tried, message, "fix the problem that the API server reports and retry", ExitCode.CLUSTER
+            )
         case errors.ClusterError():
             return CommandError(
                 tried,
-                found,
-                "see whether `kubectl version` is answered with the same --context, then repeat",
+                message,
+                "check that `kubectl version` works with the same --context, then retry",
                 ExitCode.CLUSTER,
             )
         case errors.ConfigurationError():
-            return CommandError(tried, found, "correct the setting that is named", ExitCode.USAGE)
+            return CommandError(tried, message, "correct this setting", ExitCode.USAGE)
         case errors.StoreError() | errors.NotDelivered():
-            return CommandError(tried, found, "see whether it is the right place, and answers; then repeat")
+            return CommandError(tried, message, "check that the path or URL is correct and reachable, then retry")
         case _:
-            return CommandError(tried, found, f"see `{program} --help`", ExitCode.NO)
+            return CommandError(tried, message, f"see `{program} --help`", ExitCode.NO)
 
 
-def _for_missing(found: str, namespace: str | None, program: str) -> str:
-    """Which kind was missing, and where to look for it: the API server says RESOURCE "NAME" not found."""
-    named = _NOT_FOUND.search(found)
-    if named is None:
+def _suggest_lookup(message: str, namespace: str | None, program: str) -> str:
+    """Suggest how to find the object named in the API server's ``RESOURCE "NAME" not found`` message."""
+    match = _NOT_FOUND.search(message)
+    if match is None:
         return INSTALL
-    resource = named["resource"]
+    resource = match["resource"]
     if resource == kinds.INCIDENT.resource:
-        where = f"only namespace {namespace} was looked in; " if namespace else ""
-        return f"{where}`{program} list -A` shows the Incidents of all, and -n names another"
+        scope = f"only namespace {namespace} was searched; " if namespace else ""
+        return f"{scope}list all Incidents with `{program} list -A`, or select another namespace with -n"
     flag = f" -n {namespace}" if namespace else " -A"
-    return f"`kubectl get {resource}{flag}` shows what there is; -n names another namespace"
+    return f"check the name with `kubectl get {resource}{flag}`, or select another namespace with -n"

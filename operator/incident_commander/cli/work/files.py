@@ -1,4 +1,4 @@
-"""Exported YAML or JSON, read within bounds of time and memory, however hostile the file is."""
+"""Read untrusted YAML or JSON exports with bounded time and memory."""
 
 from __future__ import annotations
 
@@ -17,29 +17,29 @@ from incident_commander.ports import Object
 MAX_FILE = 4 * 1024 * 1024
 """Bytes. An Incident stays under 256 KiB; a List of them may be exported."""
 MAX_VALUES = 150_000
-"""Keys and values in a file, each one counted; an Incident of 256 KiB has some 10,000."""
+"""The limit on keys plus values in a file. A 256 KiB Incident has about 10,000."""
 MAX_DEPTH = 64
 """The deepest path of our resources has about 15 parts."""
-_EXPORT = "export one Incident only: `kubectl get incident NAME -n NAMESPACE -o yaml`"
+_EXPORT_HINT = "export one Incident only: `kubectl get incident NAME -n NAMESPACE -o yaml`"
 
 
 def read_objects(path: Path) -> list[Object]:
-    """All objects of a YAML or JSON file; Lists are taken apart.
+    """Return the objects in a YAML or JSON file, flattening Lists.
 
-    Raises ``CommandError`` for what cannot be read, is neither, or goes beyond the bounds.
+    Raises ``CommandError`` if the file is unreadable, malformed or too large.
     """
     tried = f"read {path}"
     try:
-        # Not by its stated size: a device or a pipe has none, and goes on for ever.
+        # Limit the read itself: devices and pipes report no size and may never end.
         with path.open("rb") as file:
             content = file.read(MAX_FILE + 1)
         if len(content) > MAX_FILE:
-            raise CommandError(tried, f"it has more than {MAX_FILE} bytes", _EXPORT)
-        documents = _documents(content.decode(encoding_of(content[:MARK_BYTES])), tried)
+            raise CommandError(tried, f"the file has more than {MAX_FILE} bytes", _EXPORT_HINT)
+        documents = _parse_documents(content.decode(encoding_of(content[:MARK_BYTES])), tried)
     except (OSError, UnicodeDecodeError, RecursionError) as error:
-        raise CommandError(tried, f"{type(error).__name__}: {error}", "give a YAML or JSON file") from None
+        raise CommandError(tried, f"{type(error).__name__}: {error}", "specify a YAML or JSON file") from None
     except (yaml.YAMLError, ValueError) as error:
-        raise CommandError(tried, f"it is not YAML: {error}", "export it again with kubectl -o yaml") from None
+        raise CommandError(tried, f"invalid YAML: {error}", "export it again with kubectl -o yaml") from None
     objects: list[Object] = []
     for document in documents:
         if isinstance(document, dict):
@@ -48,30 +48,32 @@ def read_objects(path: Path) -> list[Object]:
     return objects
 
 
-def _documents(text: str, tried: str) -> list[Any]:
+def _parse_documents(text: str, tried: str) -> list[Any]:
     if text.lstrip().startswith("{"):
         try:
             document = json.loads(text)
         except json.JSONDecodeError:
-            pass  # it may be YAML's own notation of a mapping
+            pass  # It may be a YAML flow mapping.
         else:
-            _bound(_values(document), tried)
+            _enforce_limits(_iter_json_depths(document), tried)
             return [document]
-    _bound(_events(text), tried)
+    _enforce_limits(_iter_yaml_depths(text), tried)
     return list(yaml.load_all(text, Loader=ObjectLoader))
 
 
-def _bound(depths: Iterator[int], tried: str) -> None:
-    """Count, and stop at the first that is too many: nothing has been built of YAML by then."""
+def _enforce_limits(depths: Iterator[int], tried: str) -> None:
+    """Raise as soon as the value count or depth exceeds its limit, before any YAML object is constructed."""
     for count, depth in enumerate(depths, 1):
         if count > MAX_VALUES:
-            raise CommandError(tried, f"it has more than {MAX_VALUES} keys and values", _EXPORT)
+            raise CommandError(tried, f"the file has more than {MAX_VALUES} keys and values", _EXPORT_HINT)
         if depth > MAX_DEPTH:
-            raise CommandError(tried, f"it is nested more than {MAX_DEPTH} deep", "give an export of kubectl")
+            raise CommandError(
+                tried, f"the file is nested more than {MAX_DEPTH} levels deep", "use a file exported by kubectl"
+            )
 
 
-def _values(document: Any) -> Iterator[int]:
-    """The depth of each key and value. Holds one iterator per level, however many values there are."""
+def _iter_json_depths(document: Any) -> Iterator[int]:
+    """Yield the depth of each JSON key and value, holding only one iterator per level."""
     levels = [iter([document])]
     while levels:
         try:
@@ -87,20 +89,20 @@ def _values(document: Any) -> Iterator[int]:
             levels.append(iter(value))
 
 
-def _events(text: str) -> Iterator[int]:
-    """The same of YAML, from the parser's events. Aliases are refused: a small file must not become a large one."""
+def _iter_yaml_depths(text: str) -> Iterator[int]:
+    """Yield the depth of each YAML node. Aliases are rejected, because they can expand exponentially."""
     depth = 1
     try:
         for event in yaml.parse(text, Loader=ObjectLoader):
             if isinstance(event, yaml.AliasEvent):
-                raise yaml.YAMLError("aliases are not used in exports")
+                raise yaml.YAMLError("aliases are not supported")
             if isinstance(event, yaml.CollectionEndEvent):
                 depth -= 1
             elif isinstance(event, yaml.NodeEvent | yaml.DocumentStartEvent):
                 yield depth
                 depth += isinstance(event, yaml.CollectionStartEvent)
     except yaml.MarkedYAMLError as error:
-        # libyaml reads ahead, and has a bound of its own: 1000, see its ``yaml_set_max_nest_level``.
+        # libyaml reads ahead and may hit its own limit of 1000 first (``yaml_set_max_nest_level``).
         if "nesting depth" not in str(error.problem):
             raise
         yield MAX_DEPTH + 1

@@ -1,4 +1,4 @@
-"""Gathering for a command, from what the user can reach."""
+"""Access to Prometheus and Alertmanager for CLI commands."""
 
 from __future__ import annotations
 
@@ -21,29 +21,31 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Addresses:
-    """Where to ask beside the API server; None: not at all."""
+    """The optional Prometheus and Alertmanager URLs."""
 
     prometheus: str | None = None
     alertmanager: str | None = None
 
     @classmethod
     def given(cls, context: typer.Context, prometheus: str | None, alertmanager: str | None) -> Addresses:
-        """From the options of a command. Raises ``BadParameter``, which names the option or the variable."""
+        """Validate the URL options. Raises ``BadParameter`` naming the option or environment variable."""
         for name, url in (("prometheus_url", prometheus), ("alertmanager_url", alertmanager)):
-            if url and not _is_address(url):
+            if url and not _is_http_url(url):
                 source = context.get_parameter_source(name)
                 of_environment = source is not None and source.name == "ENVIRONMENT"
                 hint = f"INCIDENT_COMMANDER_{name.upper()}" if of_environment else f"--{name.replace('_', '-')}"
-                raise typer.BadParameter(f"{url!r} is no address, such as http://host:9090", param_hint=hint)
+                raise typer.BadParameter(
+                    f"{url!r} is not a valid URL; expected for example http://host:9090", param_hint=hint
+                )
         return cls(prometheus, alertmanager)
 
     def named(self) -> str:
-        """Who is asked, for progress."""
+        """List the data sources for a progress message."""
         others = [name for name, url in (("Prometheus", self.prometheus), ("Alertmanager", self.alertmanager)) if url]
         return " and ".join(["the API server", *others])
 
 
-def _is_address(url: str) -> bool:
+def _is_http_url(url: str) -> bool:
     try:
         parts = urlsplit(url)
         return parts.scheme in ("http", "https") and bool(parts.hostname) and parts.port != 0
@@ -53,7 +55,7 @@ def _is_address(url: str) -> bool:
 
 @asynccontextmanager
 async def prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetrics | None]:
-    """A Prometheus to ask, or None."""
+    """Yield a Prometheus client, or None if no URL is set."""
     from incident_commander.adapters.prometheus.metrics import PrometheusMetrics
     from incident_commander.settings import Settings
 
@@ -68,7 +70,7 @@ async def prometheus(addresses: Addresses) -> AsyncIterator[PrometheusMetrics | 
 
 @dataclass(frozen=True, slots=True)
 class Active:
-    """The active alerts of some namespaces and of none, as answered and as read; None answered: not asked."""
+    """Active alerts, raw (``answered``) and parsed. ``answered`` is None if they were not fetched."""
 
     answered: list[dict[str, Any]] | None
     alerts: tuple[Alert, ...]
@@ -76,18 +78,18 @@ class Active:
 
 
 async def alerts_of(addresses: Addresses, *namespaces: str) -> Active:
-    """What Alertmanager says; never raises for what it refuses."""
+    """Fetch the active alerts that are in these namespaces or have none. Failures are returned as gaps."""
     if not addresses.alertmanager:
-        return Active(None, (), ("alerts: no Alertmanager was named",))
+        return Active(None, (), ("alerts: no Alertmanager is configured",))
     try:
-        found = await active_alerts(addresses.alertmanager)
+        alerts = await active_alerts(addresses.alertmanager)
     except Unavailable as error:
         return Active(None, (), (f"alerts: {error}",))
-    here = [alert for alert in found if _namespace(alert) in (None, *namespaces)]
-    return Active(here, tuple(read_alerts(here)))
+    relevant = [alert for alert in alerts if _namespace(alert) in (None, *namespaces)]
+    return Active(relevant, tuple(read_alerts(relevant)))
 
 
 def _namespace(alert: Mapping[str, Any]) -> str | None:
     labels = alert.get("labels")
-    found = labels.get("namespace") if isinstance(labels, dict) else None
-    return found if isinstance(found, str) else None
+    namespace = labels.get("namespace") if isinstance(labels, dict) else None
+    return namespace if isinstance(namespace, str) else None

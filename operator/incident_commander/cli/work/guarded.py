@@ -1,7 +1,7 @@
-"""keys guarded: the chart's hook proves that its right to create Secrets reaches no further than the agents' keys.
+"""``keys guarded``: check that the chart's hook can create only the agents' key Secrets.
 
-RBAC cannot restrict a create by name, so an admission policy does. Without it the hook could have every token of its
-namespace; so it asks for one first, as a dry-run, and goes on only when that is refused.
+RBAC cannot restrict ``create`` by name, so an admission policy does. Without it, the hook could obtain any
+ServiceAccount token in its namespace. The hook dry-runs such a request and continues only if it is denied.
 """
 
 from __future__ import annotations
@@ -17,42 +17,42 @@ from incident_commander.ports import Object
 POLICY = "setup-keys-and-crds-only.incidentcommander.io"
 ATTEMPTS = 30
 PAUSE_SECONDS = 1.0
-"""API servers take a new policy over within seconds; Helm made it just before."""
+"""Helm has just created the policy, and API servers take a few seconds to load it."""
 _ACCOUNT = "kubernetes.io/service-account.name"
 
 
 async def prove(desk: Desk) -> None:
-    """Raises CommandError (exit code 1) when the Secret would have been made, or something else refused it."""
-    desk.trying(f"prove that admission policy {POLICY} holds this identity (a dry-run; nothing is written)")
+    """Raise ``CommandError`` (exit code 1) unless the admission policy denies a token Secret."""
+    desk.trying(f"verify that admission policy {POLICY} restricts this identity (dry run)")
     with progress(desk.out, f"waiting for admission policy {POLICY}"):
         for attempt in range(ATTEMPTS):
             if attempt:
                 await asyncio.sleep(PAUSE_SECONDS)
-            if await _refused(desk):
-                desk.out.print("guarded: no Secret can be made here but the agents' keys")
+            if await _is_denied_by_policy(desk):
+                desk.out.print("guarded: this identity can create only the agents' key Secrets")
                 return
     raise desk.no(
-        f"a Secret with the token of another ServiceAccount of {desk.namespace} could have been made",
-        f"the policy and its binding must be there and in force: kubectl get validatingadmissionpolicies,"
-        f"validatingadmissionpolicybindings {POLICY}; the chart's hooks make them (helm install without --no-hooks). "
-        "An administrator is not held by it, and does not need this",
+        f"this identity can create a token Secret for another ServiceAccount in {desk.namespace}",
+        f"check that the policy and its binding exist: kubectl get validatingadmissionpolicies,"
+        f"validatingadmissionpolicybindings {POLICY}; the chart's hooks add them (helm install without --no-hooks). "
+        "The policy does not apply to administrators",
     )
 
 
-async def _refused(desk: Desk) -> bool:
+async def _is_denied_by_policy(desk: Desk) -> bool:
     try:
-        await desk.cluster.create(kinds.SECRET, desk.namespace, _forbidden(desk.namespace), dry_run=True)
+        await desk.cluster.create(kinds.SECRET, desk.namespace, _build_token_secret(desk.namespace), dry_run=True)
     except Forbidden as refused:
         if POLICY in str(refused):
             return True
         raise desk.no(
             f"the Secret was refused, but not by that policy: {refused}",
-            "give this identity the right to create Secrets here, or run this as the chart's hook does",
+            "grant this identity permission to create Secrets here, or run as the hook's ServiceAccount",
         ) from None
     return False
 
 
-def _forbidden(namespace: str) -> Object:
-    """What Kubernetes would put the token of ServiceAccount ``executor`` into."""
+def _build_token_secret(namespace: str) -> Object:
+    """Build a Secret that Kubernetes would fill with the executor's ServiceAccount token."""
     meta = {"generateName": "setup-proof-", "namespace": namespace, "annotations": {_ACCOUNT: "executor"}}
     return {"apiVersion": "v1", "kind": "Secret", "metadata": meta, "type": "kubernetes.io/service-account-token"}

@@ -1,4 +1,4 @@
-"""keygen: a signing key for one agent, and the Agent resource with its public half."""
+"""``keygen``: generate an agent's private key and its Agent resource."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ _NAME_MAX = 63
 
 
 def keygen(role: Role, name: str, *, days: int, directory: Path, now: datetime) -> None:
-    """Write ``NAME.pem``, readable by its owner only and never over another, and print the manifest.
+    """Create ``NAME.pem`` with mode 0600 and print the Agent manifest.
 
-    Raises CommandError when the name cannot be an Agent's or the file cannot be written.
+    Raises ``CommandError`` if the name is invalid, or the file exists or cannot be written.
     """
     if len(name) > _NAME_MAX or not _NAME.fullmatch(name):
         raise CommandError(
-            f"make a key for agent {name!r}",
+            f"generate a key for agent {name!r}",
             "the name is not a DNS-1123 label: at most 63 lower-case letters, digits and '-', "
             "beginning and ending with a letter or digit",
             "choose another --name",
@@ -46,9 +46,7 @@ def keygen(role: Role, name: str, *, days: int, directory: Path, now: datetime) 
             tried, "the file exists", "move it away, or choose another --out; keys are never overwritten"
         ) from None
     except OSError as error:
-        raise CommandError(
-            tried, str(error), "choose a directory you may write to with --out", ExitCode.USAGE
-        ) from None
+        raise CommandError(tried, str(error), "choose a writable directory with --out", ExitCode.USAGE) from None
     start = now.replace(microsecond=0) - CLOCK_MARGIN
     listed = [key.public_key(start, start + timedelta(days=days))]
     spec = AgentSpec(role=role, service_account=f"agent-{name}", public_keys=listed)

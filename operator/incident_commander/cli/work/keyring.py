@@ -1,8 +1,8 @@
-"""keys init and list: each agent's private key in its Secret, the public half in its Agent resource.
+"""``keys init`` and ``keys list``: manage private keys in Secrets and public keys in Agents.
 
-Whoever may do this decides who votes: an administrator, and the chart's hook Job for the moments it runs. The Agent is
-written before the Secret, so that an agent never signs with a key that nobody knows yet; and before either, the write
-of the Secret is tried as a dry-run, so that none is listed whose private half could not be stored.
+This controls which agents can vote, so only administrators and the chart's hook Job may do it. The Secret write is
+dry-run first, so that no key is published that cannot be stored. The Agent is written before the Secret, so that an
+agent never signs with an unpublished key.
 """
 
 from __future__ import annotations
@@ -25,72 +25,71 @@ from incident_commander.errors import ClusterError, ConfigurationError, Incident
 from incident_commander.ports import Object
 
 CLOCK_MARGIN = timedelta(minutes=5)
-"""A new key counts from a little before now: the clock that verifies may be behind this one."""
+"""New keys are backdated by this much, in case the verifier's clock is behind."""
 FIELD_MANAGER = "incident-commander-keys"
 SOON = timedelta(days=30)
-"""A key that runs out within this is pointed out."""
+"""Warn about keys that expire within this period."""
 LISTED_AT_MOST = 4
-"""Keys of one Agent, as its CRD has it."""
-_USELESS = "its votes count for nothing"
+"""The CRD's limit on keys per Agent."""
+_VOTES_IGNORED = "its votes are ignored"
 _LABELS = {"app.kubernetes.io/part-of": "incident-commander"}
 
 
 def secret_of(agent: str) -> str:
-    """Name of the Secret with the agent's private key; only that agent mounts it."""
+    """Return the name of the Secret with an agent's private key. Only that agent mounts it."""
     return f"agent-{agent}-key"
 
 
 async def init(desk: Desk, *, days: int) -> None:
-    """Make what is missing of the six agents' keys; what is there is kept. Safe to repeat."""
+    """Create any missing keys for the six agents. Idempotent."""
     for role in Role:
-        said = await _ensure(desk, role, timedelta(days=days))
-        desk.out.print(styled(f"{role.value:14} {said}"))
+        result = await _ensure_key(desk, role, timedelta(days=days))
+        desk.out.print(styled(f"{role.value:14} {result}"))
 
 
 async def show(desk: Desk) -> None:
-    """Each agent's keys: which one it signs with, and until when they count."""
+    """Print each agent's keys with their validity, marking the one in use."""
     now = desk.now()
     agents = await desk.agents()
     try:
-        signing, unread = _signing(await desk.cluster.list(kinds.LEASE, desk.namespace)), ""
+        signing, lease_error = _map_signing_keys(await desk.cluster.list(kinds.LEASE, desk.namespace)), ""
     except ClusterError as error:
-        signing, unread = {}, f" (Leases of {desk.namespace} cannot be read: {error})"
+        signing, lease_error = {}, f" (Leases of {desk.namespace} cannot be read: {error})"
     for agent in agents:
         name, keys = agent.metadata.name, sorted(agent.spec.public_keys, key=lambda k: k.not_after)
-        signs = signing.get(name)
-        remedy = await _remedy(desk, name, keys, signs, now) if signs else ""
+        active_key_id = signing.get(name)
+        remedy = await _suggest_key_fix(desk, name, keys, active_key_id, now) if active_key_id else ""
         for key in keys:
-            mark = "*" if key.key_id == signs else " "
-            said = _standing(key, keys, now, remedy=remedy if key.key_id == signs else "")
-            desk.out.print(styled(f"{name:14}{mark}{key.key_id[:12]}  {said}"))
-        if signs and all(key.key_id != signs for key in keys):
-            desk.out.print(styled(f"{name:14}*{signs[:12]}  NOT LISTED, {_USELESS}: {remedy}"))
+            mark = "*" if key.key_id == active_key_id else " "
+            status = _describe_key(key, keys, now, remedy=remedy if key.key_id == active_key_id else "")
+            desk.out.print(styled(f"{name:14}{mark}{key.key_id[:12]}  {status}"))
+        if active_key_id and all(key.key_id != active_key_id for key in keys):
+            desk.out.print(styled(f"{name:14}*{active_key_id[:12]}  NOT LISTED, {_VOTES_IGNORED}: {remedy}"))
     if signing:
         desk.out.print(styled("* the key that the agent's process signs with"))
-    untold = [agent.metadata.name for agent in agents if agent.metadata.name not in signing]
-    if untold:
-        desk.out.print(styled(f"not known which key signs: {', '.join(untold)}{unread}"))
+    unreported = [agent.metadata.name for agent in agents if agent.metadata.name not in signing]
+    if unreported:
+        desk.out.print(styled(f"unknown signing key: {', '.join(unreported)}{lease_error}"))
 
 
-def _signing(leases: Sequence[Object]) -> dict[str, str]:
-    """Agent to the id of the key that its process signs with, as the agents' held Leases tell it."""
-    told = {}
+def _map_signing_keys(leases: Sequence[Object]) -> dict[str, str]:
+    """Map each agent to the ID of the signing key reported in its held Lease."""
+    key_ids = {}
     for lease in leases:
         agent = str(lease["metadata"]["name"]).removeprefix("agent-")
         key_id = (lease["metadata"].get("annotations") or {}).get(ANNOTATION_KEY_ID)
         if key_id and (lease.get("spec") or {}).get("holderIdentity"):
-            told[agent] = str(key_id)
-    return told
+            key_ids[agent] = str(key_id)
+    return key_ids
 
 
-async def _remedy(desk: Desk, name: str, keys: Sequence[PublicKey], signs: str, now: datetime) -> str:
-    """What gives an agent that signs with ``signs`` the newest key that counts.
+async def _suggest_key_fix(desk: Desk, name: str, keys: Sequence[PublicKey], active_key_id: str, now: datetime) -> str:
+    """Suggest how to move an agent to its newest valid key.
 
-    A restart does only when its Secret holds another key, and that one counts. Rotation always does, and is what is
-    said where the Secret cannot be read.
+    A restart is enough only if the Secret holds a different, valid key. Otherwise suggest rotation.
     """
     newest = max((k for k in keys if key_counts(k, now)), key=lambda k: k.not_after, default=None)
-    if newest is not None and newest.key_id == signs:
+    if newest is not None and newest.key_id == active_key_id:
         return ""
     rotate = f"incident-commander keys rotate {name} {desk.flag()}"
     try:
@@ -98,57 +97,60 @@ async def _remedy(desk: Desk, name: str, keys: Sequence[PublicKey], signs: str, 
     except IncidentCommanderError:
         return rotate
     if stored is None:
-        return f"its Secret is gone: incident-commander keys init {desk.flag()}, then restart it"
-    if stored.key_id != signs and any(k.key_id == stored.key_id and key_counts(k, now) for k in keys):
+        return f"its Secret is missing: incident-commander keys init {desk.flag()}, then restart it"
+    if stored.key_id != active_key_id and any(k.key_id == stored.key_id and key_counts(k, now) for k in keys):
         return f"restart it, its Secret holds {stored.key_id[:12]}"
     return rotate
 
 
-def _standing(key: PublicKey, keys: Sequence[PublicKey], now: datetime, *, remedy: str) -> str:
-    """What there is to say of one listed key. One that a later key has followed needs no rotation.
+def _describe_key(key: PublicKey, keys: Sequence[PublicKey], now: datetime, *, remedy: str) -> str:
+    """Describe a key's status. A superseded key needs no rotation.
 
-    ``remedy`` is set for the key that the agent's process signs with, unless it is the newest that counts.
+    ``remedy`` is set if the agent signs with this key although it is not the newest valid one.
     """
-    followed = any(k.not_before >= key.not_before and k.not_after > key.not_after and key_counts(k, now) for k in keys)
+    superseded = any(
+        k.not_before >= key.not_before and k.not_after > key.not_after and key_counts(k, now) for k in keys
+    )
     if remedy and not key_counts(key, now):
-        begins = key.not_before > now
-        when = f"counts from {format_time(key.not_before)}" if begins else f"RAN OUT at {format_time(key.not_after)}"
-        return f"{when}, {_USELESS}: {remedy}"
-    if not followed:
-        return _validity(key, now)
+        not_yet_valid = key.not_before > now
+        when = (
+            f"valid from {format_time(key.not_before)}" if not_yet_valid else f"EXPIRED at {format_time(key.not_after)}"
+        )
+        return f"{when}, {_VOTES_IGNORED}: {remedy}"
+    if not superseded:
+        return _describe_validity(key, now)
     if key.not_after <= now:
-        return f"previous key, ran out at {format_time(key.not_after)}"
-    until = f"previous key, runs out by itself at {format_time(key.not_after)}"
-    return f"{until}; STILL SIGNED WITH, before then: {remedy}" if remedy else until
+        return f"previous key, expired at {format_time(key.not_after)}"
+    until = f"previous key, expires at {format_time(key.not_after)}"
+    return f"{until}; STILL IN USE, before it expires: {remedy}" if remedy else until
 
 
-async def _ensure(desk: Desk, role: Role, validity: timedelta) -> str:
-    """Answers what was found or done, for people."""
+async def _ensure_key(desk: Desk, role: Role, validity: timedelta) -> str:
+    """Ensure that the agent has a stored and published key, and describe the result."""
     name, now = role.value, desk.now().replace(microsecond=0)
     agent, key = await find_agent(desk, name), await read_key(desk, name)
     listed = {k.key_id: k for k in agent.spec.public_keys} if agent is not None else {}
     if key is not None and key.key_id in listed:
-        return f"kept its key; {_validity(listed[key.key_id], now)}"
-    # A Secret that outlived its Agent keeps its key. One that was lost or replaced: what the agent has now must be
-    # listed, or its votes count for nothing.
-    made = key or SigningKey.generate()
-    public = public_half(made, now, validity)
+        return f"key unchanged; {_describe_validity(listed[key.key_id], now)}"
+    # Reuse the key of an existing Secret. Always publish the Secret's key, or the agent's votes are ignored.
+    private_key = key or SigningKey.generate()
+    public = public_half(private_key, now, validity)
     if key is None:
-        await store(desk, name, made, exists=False, dry_run=True)
+        await store(desk, name, private_key, exists=False, dry_run=True)
     if agent is None:
         await _create_agent(desk, name, AgentSpec(role=role, service_account=f"agent-{name}", public_keys=[public]))
-        how = "made its key" if key is None else "registered the key of its Secret"
+        action = "key created" if key is None else "registered the key from its Secret"
     else:
-        still = [k for k in listed.values() if k.not_after > now][1 - LISTED_AT_MOST :]
-        await publish(desk, agent, [*still, public])
-        how = "its Secret was gone: made a key" if key is None else "listed the key of its Secret"
+        unexpired = [k for k in listed.values() if k.not_after > now][1 - LISTED_AT_MOST :]
+        await publish(desk, agent, [*unexpired, public])
+        action = "Secret was missing: key created" if key is None else "published the key from its Secret"
     if key is None:
-        await store(desk, name, made, exists=False)
-    return f"{how}; it counts until {format_time(public.not_after)}"
+        await store(desk, name, private_key, exists=False)
+    return f"{action}; valid until {format_time(public.not_after)}"
 
 
 async def find_agent(desk: Desk, name: str) -> Agent | None:
-    """The Agent of that name; None where there is none. Raises CommandError for one that cannot be understood."""
+    """Return the Agent, or None if it does not exist. Raises ``CommandError`` if it is invalid."""
     desk.trying(f"read Agent {name}")
     try:
         return read_as(Agent, await desk.cluster.get(kinds.AGENT, None, name), desk.tried)
@@ -157,9 +159,9 @@ async def find_agent(desk: Desk, name: str) -> Agent | None:
 
 
 async def read_key(desk: Desk, name: str, *, lenient: bool = False) -> SigningKey | None:
-    """The private key in the agent's Secret; None where there is no Secret.
+    """Return the private key from the agent's Secret, or None if there is no Secret.
 
-    Raises CommandError for one that cannot be used, unless ``lenient``: rotation replaces it.
+    An unusable key raises ``CommandError``, unless ``lenient`` is set because rotation will replace it.
     """
     secret = secret_of(name)
     desk.trying(f"read Secret {desk.namespace}/{secret}")
@@ -170,16 +172,16 @@ async def read_key(desk: Desk, name: str, *, lenient: bool = False) -> SigningKe
     try:
         return SigningKey.from_pem(base64.b64decode((stored.get("data") or {})[f"{name}.pem"], validate=True))
     except KeyError:
-        found = f"it has no {name}.pem"
+        problem = f"the Secret has no {name}.pem"
     except (ConfigurationError, binascii.Error, ValueError) as error:
-        found = str(error)
+        problem = str(error)
     if lenient:
         return SigningKey.generate()
-    raise desk.no(found, f"replace it: incident-commander keys rotate {name} {desk.flag()}")
+    raise desk.no(problem, f"replace it: incident-commander keys rotate {name} {desk.flag()}")
 
 
 def public_half(key: SigningKey, now: datetime, validity: timedelta) -> PublicKey:
-    """What an Agent lists of a key that counts from now, or a little before, for ``validity``."""
+    """Return the public key entry, valid from shortly before ``now`` for ``validity``."""
     return key.public_key(now - CLOCK_MARGIN, now + validity)
 
 
@@ -190,9 +192,9 @@ async def _create_agent(desk: Desk, name: str, spec: AgentSpec) -> None:
 
 
 async def publish(desk: Desk, agent: Agent, keys: Sequence[PublicKey]) -> None:
-    """Replace the listed keys, unless somebody else has changed the Agent meanwhile (Conflict)."""
+    """Replace the Agent's public keys. Raises ``Conflict`` if the Agent has changed since it was read."""
     name = agent.metadata.name
-    desk.trying(f"list the new public key in Agent {name}")
+    desk.trying(f"publish the new public key in Agent {name}")
     body: Object = {"spec": {"publicKeys": [k.to_json() for k in keys]}}
     if agent.metadata.resource_version:
         body["metadata"] = {"resourceVersion": agent.metadata.resource_version}
@@ -200,7 +202,7 @@ async def publish(desk: Desk, agent: Agent, keys: Sequence[PublicKey]) -> None:
 
 
 async def store(desk: Desk, name: str, key: SigningKey, *, exists: bool, dry_run: bool = False) -> None:
-    """Put the private key where only its agent finds it; ``dry_run``: ask the API server whether that would do."""
+    """Write the private key to the agent's Secret, or only validate the write if ``dry_run`` is set."""
     secret = secret_of(name)
     desk.trying(f"write Secret {desk.namespace}/{secret}{'; nothing was changed' if dry_run else ''}", desk.namespace)
     data = {f"{name}.pem": base64.b64encode(key.to_pem()).decode()}
@@ -212,10 +214,10 @@ async def store(desk: Desk, name: str, key: SigningKey, *, exists: bool, dry_run
     await desk.cluster.create(kinds.SECRET, desk.namespace, body, dry_run=dry_run, field_manager=FIELD_MANAGER)
 
 
-def _validity(key: PublicKey, now: datetime) -> str:
+def _describe_validity(key: PublicKey, now: datetime) -> str:
     if key.not_after <= now:
-        return f"RAN OUT at {format_time(key.not_after)}: rotate it"
+        return f"EXPIRED at {format_time(key.not_after)}: rotate it"
     if key.not_before > now:
-        return f"counts from {format_time(key.not_before)}"
-    soon = ", soon: rotate it" if key.not_after - now < SOON else ""
-    return f"counts until {format_time(key.not_after)}, {(key.not_after - now).days} days{soon}"
+        return f"valid from {format_time(key.not_before)}"
+    soon = ", expires soon: rotate it" if key.not_after - now < SOON else ""
+    return f"valid until {format_time(key.not_after)}, {(key.not_after - now).days} days{soon}"

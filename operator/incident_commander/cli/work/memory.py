@@ -1,4 +1,4 @@
-"""memory: brings, takes along, deletes and counts what is remembered."""
+"""``memory``: import, export, delete and summarise incident history."""
 
 from __future__ import annotations
 
@@ -39,13 +39,13 @@ if TYPE_CHECKING:
 
 STDIN = "-"
 _SUFFIXES = frozenset({".md", ".markdown", ".json", ".jsonl", ".ndjson"})
-_NAMED = 10
-"""Refused entries that are named; the others are counted."""
+_MAX_LISTED_ERRORS = 10
+"""Skipped entries beyond this number are only counted."""
 
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """Where it is kept: in the operator's namespace, or in a file."""
+    """The location of the history: the operator's namespace, or an external store."""
 
     operator_namespace: str
     store: Path | None
@@ -53,31 +53,31 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Chosen:
-    """What is meant, by the options."""
+    """A filter on history entries, from the command-line options."""
 
     namespace: str | None
     older_than: str | None
     name: str | None = None
 
     def among(self, patterns: Iterable[Pattern], now: datetime, tried: str) -> list[Pattern]:
-        """Those that are meant. Raises ``CommandError``."""
+        """Return the matching entries. Raises ``CommandError`` for an invalid duration."""
         until = now - span(self.older_than, "--older-than", tried) if self.older_than is not None else None
         return [
-            one
-            for one in patterns
-            if self.namespace in (None, one.namespace)
-            and (until is None or one.began < until)
-            and self.name in (None, one.name, named(one), one.title, one.uid)
+            pattern
+            for pattern in patterns
+            if self.namespace in (None, pattern.namespace)
+            and (until is None or pattern.began < until)
+            and self.name in (None, pattern.name, named(pattern), pattern.title, pattern.uid)
         ]
 
 
 @contextmanager
 def opened(path: Path, *, make: bool = False) -> Iterator[PatternStore]:
-    """The store in a file, or the service that a file of YAML names. Raises ``StoreError``."""
+    """Open an embedded store, or the service configured in a YAML file. Raises ``StoreError``."""
     if _is_service(path):
-        yield _service(path)
+        yield _open_service(path)
     else:
-        with _embedded(path, make=make) as store:
+        with _open_embedded(path, make=make) as store:
             yield store
 
 
@@ -85,17 +85,19 @@ def _is_service(path: Path) -> bool:
     return path.suffix in (".yaml", ".yml")
 
 
-def _service(path: Path) -> PatternStore:
+def _open_service(path: Path) -> PatternStore:
     try:
-        told = yaml.safe_load(path.read_text(encoding="utf-8-sig"))
+        config = yaml.safe_load(path.read_text(encoding="utf-8-sig"))
     except (OSError, ValueError, yaml.YAMLError) as error:
         raise StoreError(f"{path} cannot be read: {' '.join(str(error).split())}") from error
-    options = {str(name): str(value) for name, value in told.items()} if isinstance(told, dict) else {}
+    options = {str(name): str(value) for name, value in config.items()} if isinstance(config, dict) else {}
     driver = DRIVERS.get(options.pop("type", ""))
     if driver is None:
         raise StoreError(f"{path}: type must be one of {', '.join(DRIVERS)}")
-    if strange := options.keys() - driver.settings.keys():
-        raise StoreError(f"{path}: {', '.join(sorted(strange))}: not known; it may have {', '.join(driver.settings)}")
+    if unknown := options.keys() - driver.settings.keys():
+        raise StoreError(
+            f"{path}: unknown options: {', '.join(sorted(unknown))}; supported: {', '.join(driver.settings)}"
+        )
     try:
         driver.check(options)
     except ConfigurationError as error:
@@ -104,10 +106,10 @@ def _service(path: Path) -> PatternStore:
 
 
 @contextmanager
-def _embedded(path: Path, *, make: bool) -> Iterator[EmbeddedStore]:
-    """``make``: if it is not there. Who changes it waits for its index, and not who asks it at night."""
+def _open_embedded(path: Path, *, make: bool) -> Iterator[EmbeddedStore]:
+    """Open an embedded store, creating it if ``make`` is set. Index it on exit, so that later searches are fast."""
     if not make and not path.exists():
-        raise StoreError(f"{path} does not exist: `memory import --store` makes one")
+        raise StoreError(f"{path} does not exist: create it with `memory import --store`")
     try:
         from incident_commander.adapters.memory.embedded import EmbeddedStore
     except ImportError as error:
@@ -121,47 +123,58 @@ def _embedded(path: Path, *, make: bool) -> Iterator[EmbeddedStore]:
 
 
 async def bring(desk: Desk, names: Sequence[str], about: str, place: Place) -> ExitCode:
-    """Keep what files remember; 1 where they held nothing."""
-    desk.trying("import what is remembered elsewhere")
+    """Import incidents from files. Return exit code 1 if they contain none."""
+    desk.trying("import incident history")
     patterns: dict[str, Pattern] = {}
-    refused: list[str] = []
-    for name, content, known_by in _contents(names, refused):
-        found = read(name, content, known_by)
-        refused += found.refused or ([] if found.patterns else [f"{name}: no incident is in it"])
-        place_of = {"namespace": about}
-        patterns |= {one.uid: one if one.namespace else one.model_copy(update=place_of) for one in found.patterns}
+    skipped: list[str] = []
+    for name, content, source_id in _read_files(names, skipped):
+        parsed = read(name, content, source_id)
+        skipped += parsed.refused or ([] if parsed.patterns else [f"{name}: no incidents found"])
+        default_namespace = {"namespace": about}
+        patterns |= {
+            pattern.uid: pattern if pattern.namespace else pattern.model_copy(update=default_namespace)
+            for pattern in parsed.patterns
+        }
     err = console(stderr=True)
-    for line in refused[:_NAMED]:
-        err.print(styled(f"left out: {line}"))
-    if len(refused) > _NAMED:
-        err.print(styled(f"left out: {len(refused) - _NAMED} more"))
-    own = await _known_here(desk, place) & patterns.keys()
-    patterns = {uid: one for uid, one in patterns.items() if uid not in own}
+    for line in skipped[:_MAX_LISTED_ERRORS]:
+        err.print(styled(f"skipped: {line}"))
+    if len(skipped) > _MAX_LISTED_ERRORS:
+        err.print(styled(f"skipped: {len(skipped) - _MAX_LISTED_ERRORS} more"))
+    existing = await _read_record_uids(desk, place) & patterns.keys()
+    patterns = {uid: pattern for uid, pattern in patterns.items() if uid not in existing}
     if patterns:
         if place.store is not None:
             with opened(place.store, make=True) as store:
-                await _keep(store, patterns, () if _is_service(place.store) else await store.listed())
+                await _store_entries(store, patterns, () if _is_service(place.store) else await store.listed())
         else:
             imported = Imported(desk.cluster, place.operator_namespace)
-            await _keep(imported, patterns, await imported.read())
-    where = place.store or f"namespace {place.operator_namespace}"
-    left = f"; left out: {counted(len(refused), 'entry', 'entries')}" if refused else ""
-    known = f"; {len(own)} of this cluster, which remembers its own" if own else ""
-    desk.out.print(styled(f"Brought to {where}: {counted(len(patterns), 'incident')}{known}{left}."))
-    return ExitCode.DONE if patterns or own else ExitCode.NO
+            await _store_entries(imported, patterns, await imported.read())
+    destination = place.store or f"namespace {place.operator_namespace}"
+    skipped_note = f"; skipped: {counted(len(skipped), 'entry', 'entries')}" if skipped else ""
+    existing_note = f"; {len(existing)} already recorded by this cluster" if existing else ""
+    desk.out.print(
+        styled(f"Imported into {destination}: {counted(len(patterns), 'incident')}{existing_note}{skipped_note}.")
+    )
+    return ExitCode.DONE if patterns or existing else ExitCode.NO
 
 
-async def _keep(store: PatternStore | Imported, new: Mapping[str, Pattern], there: Iterable[Pattern]) -> None:
-    """In the place of what was there of the same files. Older versions knew them by title and day."""
-    files = {(one.name, one.began) for uid, one in new.items() if uid.startswith(WRITTEN)}
-    old = [one.uid for one in there if one.uid.startswith(WRITTEN_BEFORE) and (one.name, one.began) in files]
+async def _store_entries(
+    store: PatternStore | Imported, new: Mapping[str, Pattern], existing: Iterable[Pattern]
+) -> None:
+    """Store entries, replacing earlier imports of the same files, which older versions keyed by title and date."""
+    files = {(pattern.name, pattern.began) for uid, pattern in new.items() if uid.startswith(WRITTEN)}
+    old = [
+        pattern.uid
+        for pattern in existing
+        if pattern.uid.startswith(WRITTEN_BEFORE) and (pattern.name, pattern.began) in files
+    ]
     await store.keep([*new.values()])
     if old:
         await store.forget(old)
 
 
-async def _known_here(desk: Desk, place: Place) -> set[str]:
-    """UIDs of the records of this cluster, where it is that what keeps the import."""
+async def _read_record_uids(desk: Desk, place: Place) -> set[str]:
+    """Return the UIDs of the cluster's own records, or none when importing into an external store."""
     if place.store is not None:
         return set()
     try:
@@ -171,17 +184,17 @@ async def _known_here(desk: Desk, place: Place) -> set[str]:
     return {record.uid for record in records}
 
 
-def _contents(names: Sequence[str], refused: list[str]) -> Iterator[tuple[str, bytes, str]]:
-    """Of each file, those of folders too, with what it is known by. What cannot be read is refused."""
+def _read_files(names: Sequence[str], refused: list[str]) -> Iterator[tuple[str, bytes, str]]:
+    """Yield each file's name, content and source ID, expanding directories. Errors are appended to ``refused``."""
     for name in names:
         path = Path(name)
         if name != STDIN and path.is_dir():
-            inside = sorted(file for file in path.rglob("*") if file.suffix.lower() in _SUFFIXES and file.is_file())
-            if not inside:
-                refused.append(f"{name}: no file in it ends with {', '.join(sorted(_SUFFIXES))}")
+            files = sorted(file for file in path.rglob("*") if file.suffix.lower() in _SUFFIXES and file.is_file())
+            if not files:
+                refused.append(f"{name}: no files ending in {', '.join(sorted(_SUFFIXES))}")
         else:
-            inside = [path]
-        for file in inside:
+            files = [path]
+        for file in files:
             try:
                 if name == STDIN:
                     content = sys.stdin.buffer.read(MOST_BYTES + 1)
@@ -194,18 +207,18 @@ def _contents(names: Sequence[str], refused: list[str]) -> Iterator[tuple[str, b
             if len(content) > MOST_BYTES:
                 refused.append(f"{file}: more than {MOST_BYTES // 1024 // 1024} MiB; split it")
                 continue
-            yield (name, content, "") if name == STDIN else (str(file), content, _known_by(file))
+            yield (name, content, "") if name == STDIN else (str(file), content, _get_source_id(file))
 
 
-def _known_by(file: Path) -> str:
-    """Its place in its Git repository, which is the same in each copy; else on this machine. A pipe has none."""
-    whole = file.resolve()
-    root = next((above for above in whole.parents if (above / ".git").exists()), None)
-    return str(whole.relative_to(root.parent) if root is not None else whole) if file.is_file() else ""
+def _get_source_id(file: Path) -> str:
+    """Return a stable ID for a file: its path in its Git repository, else its absolute path. A pipe has none."""
+    absolute = file.resolve()
+    root = next((parent for parent in absolute.parents if (parent / ".git").exists()), None)
+    return str(absolute.relative_to(root.parent) if root is not None else absolute) if file.is_file() else ""
 
 
-async def _all(desk: Desk, place: Place) -> tuple[list[Pattern], list[Record]]:
-    """What was imported, or is in the store; and the records of the cluster, where no store is named."""
+async def _read_history(desk: Desk, place: Place) -> tuple[list[Pattern], list[Record]]:
+    """Return the imported entries and the cluster's records, or only the external store's entries if one is set."""
     if place.store is not None:
         with opened(place.store) as store:
             return [*await store.listed()], []
@@ -214,59 +227,67 @@ async def _all(desk: Desk, place: Place) -> tuple[list[Pattern], list[Record]]:
 
 
 async def export(desk: Desk, namespace: str | None, place: Place) -> None:
-    """One line of JSON each, the oldest first."""
-    desk.trying("export what is remembered")
-    patterns, records = await _all(desk, place)
-    only = {*Pattern.model_fields}
+    """Print the history as JSON Lines, oldest first."""
+    desk.trying("export incident history")
+    patterns, records = await _read_history(desk, place)
+    exported_fields = {*Pattern.model_fields}
     chosen = Chosen(namespace, None).among([*patterns, *records], desk.now(), desk.tried)
-    for one in sorted(chosen, key=lambda one: one.began):
-        value = one.model_dump(mode="json", by_alias=True, exclude_defaults=True, include=only)
-        # In ASCII, as -o json: no text in it can act on a terminal.
+    for entry in sorted(chosen, key=lambda entry: entry.began):
+        value = entry.model_dump(mode="json", by_alias=True, exclude_defaults=True, include=exported_fields)
+        # Use ASCII, as -o json does, to escape terminal control characters.
         desk.out.file.write(json.dumps(value).replace("\x7f", "\\u007f") + "\n")
 
 
 async def delete(desk: Desk, chosen: Chosen, yes: bool, place: Place) -> ExitCode:
-    """Whatever is meant, wherever it is kept."""
-    desk.trying("delete what is remembered")
-    patterns, records = await _all(desk, place)
-    old = chosen.among(patterns, desk.now(), desk.tried)
-    ended = [one for one in chosen.among(records, desk.now(), desk.tried) if isinstance(one, Record)]
-    if not old and not ended:
-        desk.out.print(styled("Nothing of that is remembered."))
+    """Delete the matching imported entries and records, after confirmation."""
+    desk.trying("delete incident history")
+    patterns, records = await _read_history(desk, place)
+    imported = chosen.among(patterns, desk.now(), desk.tried)
+    ended = [entry for entry in chosen.among(records, desk.now(), desk.tried) if isinstance(entry, Record)]
+    if not imported and not ended:
+        desk.out.print(styled("No matching incidents."))
         return ExitCode.NO
-    if chosen.name is not None and len(all_ := [*old, *ended]) > 1:
-        told = "; ".join(f"{one.uid}: {begun(one)} {one.title or named(one)}" for one in all_)
-        raise CommandError(desk.tried, f"{len(all_)} are called {chosen.name}: {told}", "name one by what comes first")
-    many = counted(len(old) + len(ended), "incident")
-    desk.confirm(f"Forget {many} for good?", yes=yes)
-    uids = [one.uid for one in old]
+    if chosen.name is not None and len(matches := [*imported, *ended]) > 1:
+        candidates = "; ".join(f"{entry.uid}: {begun(entry)} {entry.title or named(entry)}" for entry in matches)
+        raise CommandError(
+            desk.tried, f"{len(matches)} incidents are named {chosen.name}: {candidates}", "specify one of these IDs"
+        )
+    count = counted(len(imported) + len(ended), "incident")
+    desk.confirm(f"Permanently delete {count} from the history?", yes=yes)
+    uids = [entry.uid for entry in imported]
     if place.store is not None:
         with opened(place.store) as store:
             await store.forget(uids)
     else:
         await Imported(desk.cluster, place.operator_namespace).forget(uids)
         await Records(desk.cluster, place.operator_namespace).forget(ended)
-    desk.out.print(styled(f"Forgotten: {many}."))
+    desk.out.print(styled(f"Deleted: {count}."))
     return ExitCode.DONE
 
 
 async def stats(desk: Desk, place: Place, output: Output) -> None:
-    """How much, of what; and who was right."""
-    desk.trying("count what is remembered")
-    patterns, records = await _all(desk, place)
-    all_ = [*patterns, *records]
-    sources = Counter(one.source or "this cluster" for one in all_)
+    """Print incident counts by source, and Runbook and agent accuracy."""
+    desk.trying("read incident history")
+    patterns, records = await _read_history(desk, place)
+    entries = [*patterns, *records]
+    sources = Counter(entry.source or "this cluster" for entry in entries)
     runbooks, agents = of_runbooks(records), of_agents(records)
     if output is Output.TABLE:
-        oldest = min((one.began for one in all_), default=None)
+        oldest = min((entry.began for entry in entries), default=None)
         desk.out.print(MemoryView(sources, oldest, runbooks, agents))
         return
-    told = {
+    accuracy = {
         name: [
-            {"name": one.name, "right": one.right, "wrong": one.wrong, "undone": one.undone, "ignored": one.ignored}
-            | dict(zip(("low", "high"), (round(edge, 3) for edge in one.interval), strict=True))
-            for one in standings
+            {
+                "name": entry.name,
+                "right": entry.right,
+                "wrong": entry.wrong,
+                "undone": entry.undone,
+                "ignored": entry.ignored,
+            }
+            | dict(zip(("low", "high"), (round(edge, 3) for edge in entry.interval), strict=True))
+            for entry in standings
         ]
         for name, standings in (("runbooks", runbooks), ("agents", agents))
     }
-    print_data(desk.out, {"remembered": dict(sources), **told}, output)
+    print_data(desk.out, {"remembered": dict(sources), **accuracy}, output)

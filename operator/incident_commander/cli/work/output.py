@@ -1,4 +1,4 @@
-"""``-o json`` and ``-o yaml``: objects as stored, in ASCII, so that no text in them can act on a terminal."""
+"""``-o json`` and ``-o yaml`` output, in ASCII so that it cannot contain terminal control characters."""
 
 from __future__ import annotations
 
@@ -17,5 +17,5 @@ def print_data(console: Console, value: Any, output: Output) -> None:
         text = yaml.safe_dump(value, allow_unicode=False, sort_keys=False, width=120)
     else:
         text = json.dumps(value, indent=2, ensure_ascii=True).replace("\x7f", "\\u007f")
-    # Straight to the file: the console would wrap lines at its width and break the format.
+    # Bypass the console, whose line wrapping would break the format.
     console.file.write(text if text.endswith("\n") else text + "\n")

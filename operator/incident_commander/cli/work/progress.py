@@ -1,4 +1,4 @@
-"""Something to look at for whoever waits longer than two seconds."""
+"""A progress indicator for operations that take more than two seconds."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ PATIENCE_SECONDS = 2.0
 
 @contextmanager
 def progress(console: Console, what: str) -> Iterator[None]:
-    """After two seconds, ``what`` is said: with a spinner on a terminal, as one line elsewhere."""
+    """Show ``what`` after two seconds: as a spinner on a terminal, otherwise as one line."""
     shown: list[Status] = []
     lock = threading.Lock()
-    over = False
+    finished = False
 
     def show() -> None:
         with lock:
-            if over:
+            if finished:
                 return
             if console.is_terminal:
                 status = Status(styled(what), console=console)
@@ -40,6 +40,6 @@ def progress(console: Console, what: str) -> Iterator[None]:
     finally:
         timer.cancel()
         with lock:
-            over = True
+            finished = True
         for status in shown:
             status.stop()

@@ -1,4 +1,4 @@
-"""report: gathers what belongs to an Incident, and writes it as a document."""
+"""``report``: write an Incident report or a monthly report."""
 
 from __future__ import annotations
 
@@ -32,18 +32,18 @@ from incident_commander.ports.cluster import pages
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """As what a document is written, and where to; None is standard output."""
+    """A report's output format and path. None means standard output."""
 
     format: Format
     path: Path | None
 
     def write(self, document: Document) -> None:
-        """All of it, or nothing. Raises ``CommandError``."""
-        content = self._content(document)
+        """Render the whole document, then write it. Raises ``CommandError``."""
+        content = self._render(document)
         if self.path is None:
             if self.format is Format.PDF and sys.stdout.isatty():
                 raise CommandError(
-                    "print a PDF", "a terminal shows none", "name a file: --out report.pdf", ExitCode.USAGE
+                    "print a PDF", "standard output is a terminal", "specify a file: --out report.pdf", ExitCode.USAGE
                 )
             sys.stdout.buffer.write(content)
             return
@@ -54,7 +54,7 @@ class Written:
                 f"write {self.path}", error.strerror or str(error), "write elsewhere: --out FILE"
             ) from error
 
-    def _content(self, document: Document) -> bytes:
+    def _render(self, document: Document) -> bytes:
         if self.format is Format.PDF:
             from incident_commander.history.reports.pdf import pdf
 
@@ -63,22 +63,22 @@ class Written:
 
 
 async def report(desk: Desk, name: str, addresses: Addresses, written: Written) -> None:
-    """About one Incident of the cluster."""
+    """Write the report for an Incident in the cluster."""
     _, incident = await desk.incident(name)
-    desk.trying(f"report about {incident.key}")
+    desk.trying(f"write the report for {incident.key}")
     memory = MemoryForPeople(desk.cluster, desk.now, OPERATOR_NAMESPACE)
     async with prometheus(addresses) as metrics:
-        around = await surroundings(incident, now=desk.now(), metrics=metrics, history=memory, cluster=desk.cluster)
+        context = await surroundings(incident, now=desk.now(), metrics=metrics, history=memory, cluster=desk.cluster)
     try:
         records, _ = await read_records(desk.cluster, OPERATOR_NAMESPACE, months_until(month_of(desk.now())))
     except ClusterError:
-        records = []  # the report is worth more than what they add
-    written.write(incident_report(incident, around, desk.now(), records))
+        records = []  # Optional data: show the report without it.
+    written.write(incident_report(incident, context, desk.now(), records))
 
 
 @dataclass(frozen=True, slots=True)
 class Month:
-    """Which month, and whose. None: the last that is over; all namespaces; all teams."""
+    """The scope of a monthly report. The defaults are last month, all namespaces and all teams."""
 
     month: str | None
     namespace: str | None
@@ -86,69 +86,69 @@ class Month:
     operator_namespace: str
 
     def holds(self, record: Record) -> bool:
-        """Whether a record is asked about."""
+        """Return True if the record matches the namespace and team."""
         return self.namespace in (None, record.namespace) and self.team in (None, record.team)
 
     def __str__(self) -> str:
-        """Whose."""
+        """Describe the team and namespace filter."""
         named = (f"team {self.team}" if self.team else "", f"namespace {self.namespace}" if self.namespace else "")
         return ", ".join(filter(None, named)) or "all namespaces"
 
 
 async def report_month(desk: Desk, about: Month, written: Written) -> None:
-    """From the records of Incidents that ended; the Incidents themselves may be gone."""
+    """Write the monthly report from history records, which outlive their Incidents."""
     month = about.month or last_month(desk.now())
-    desk.trying(f"report about {month}")
+    desk.trying(f"write the report for {month}")
     if re.fullmatch(r"[0-9]{4}-(0[1-9]|1[0-2])", month) is None:
-        raise CommandError(desk.tried, "it is no month", "write for example --month 2026-11", ExitCode.USAGE)
-    where = about.operator_namespace
+        raise CommandError(desk.tried, "invalid month", "use YYYY-MM, for example --month 2026-11", ExitCode.USAGE)
+    namespace = about.operator_namespace
     try:
-        kept = {*months_until(month), *months_until(month_of(desk.now()))}
-        records, incomplete = await read_records(desk.cluster, where, sorted(kept))
+        months = {*months_until(month), *months_until(month_of(desk.now()))}
+        records, incomplete = await read_records(desk.cluster, namespace, sorted(months))
     except Forbidden as error:
         raise CommandError(
             desk.tried,
             str(error),
-            f"ask for it: `kubectl create rolebinding NAME -n {where} --role=incident-commander-records-reader "
-            "--user=YOU`; it shows the ended Incidents of all namespaces",
+            f"request access: `kubectl create rolebinding NAME -n {namespace} --role=incident-commander-records-reader "
+            "--user=YOU`; this Role can read finished Incidents in all namespaces",
             ExitCode.FORBIDDEN,
         ) from error
-    found = [record for record in records if about.holds(record) and month_of(record.ended) <= month]
-    missing = [one for one in incomplete if one <= month]
-    nothing = nothing_in(month, about.namespace, about.team, records, desk.now())
-    uncounted = await _uncounted(desk, about, month) if about.team is None else []  # records know the team
-    written.write(month_report(found, month, str(about), missing, desk.now(), nothing, uncounted))
+    matching = [record for record in records if about.holds(record) and month_of(record.ended) <= month]
+    missing = [incomplete_month for incomplete_month in incomplete if incomplete_month <= month]
+    empty_message = nothing_in(month, about.namespace, about.team, records, desk.now())
+    uncounted = await _list_unrecorded(desk, about, month) if about.team is None else []  # records know the team
+    written.write(month_report(matching, month, str(about), missing, desk.now(), empty_message, uncounted))
 
 
-async def _uncounted(desk: Desk, about: Month, month: str) -> list[str]:
-    """Incidents that ended in the month and have no record, or none yet, as far as they can be read."""
-    found = []
+async def _list_unrecorded(desk: Desk, scope: Month, month: str) -> list[str]:
+    """Return the readable Incidents that finished in the month but have no history record."""
+    keys = []
     try:
-        async for page in pages(desk.cluster, kinds.INCIDENT, NOT_ARCHIVED, about.namespace):
+        async for page in pages(desk.cluster, kinds.INCIDENT, NOT_ARCHIVED, scope.namespace):
             for stored in page:
                 ended = fields.parse_moment(fields.text(stored, "status", "finishedAt"))
                 if ended is not None and month_of(ended) == month and not fields.mapping(stored, "status", "impact"):
-                    found.append(f"{fields.namespace(stored)}/{fields.name(stored)}")
+                    keys.append(f"{fields.namespace(stored)}/{fields.name(stored)}")
     except ClusterError:
-        return []  # the report is worth more than this line of it
-    return sorted(found)
+        return []  # Optional data: show the report without it.
+    return sorted(keys)
 
 
 def report_file(
     file: Path, name: str | None, namespace: str | None, addresses: Addresses, written: Written, session: Session
 ) -> ExitCode:
-    """About one that was exported."""
+    """Write the report for an exported Incident."""
     tried = f"read {file}"
     try:
         incident = exported(file, name, namespace, tried)
-        tried = f"report about {incident.key}"
+        tried = f"write the report for {incident.key}"
         asyncio.run(_report_saved(incident, addresses, written, session))
     except IncidentCommanderError as error:
         return fail(error, tried, session.program)
     return ExitCode.DONE
 
 
-async def _report_saved(incident: Incident, addresses: Addresses, written: Written, session: Session) -> None:
+async def _report_saved(incident: Incident, addresses: Addresses, writer: Written, session: Session) -> None:
     async with prometheus(addresses) as metrics:
-        around = await surroundings(incident, now=session.now(), metrics=metrics)
-    written.write(incident_report(incident, around, session.now()))
+        context = await surroundings(incident, now=session.now(), metrics=metrics)
+    writer.write(incident_report(incident, context, session.now()))

@@ -1,8 +1,7 @@
-"""keys rotate: a new signing key for one agent, with nothing half-done at any failure.
+"""``keys rotate``: replace an agent's signing key, staying consistent if any step fails.
 
-In this order: the write of the Secret is tried as a server-side dry-run; the new public key is listed beside the
-others; the private half goes into the Secret; and only then do the keys before it end. So at every moment the key in
-the Secret counts, and until it is another one, so does the one before.
+The order is: dry-run the Secret write, publish the new public key, store the private key, expire the old keys. The key
+in the Secret is therefore valid at all times.
 """
 
 from __future__ import annotations
@@ -30,173 +29,180 @@ from incident_commander.cli.work.keyring import (
 from incident_commander.cli.work.session import Desk
 from incident_commander.consensus.keys import SigningKey
 
-_REFUSALS = (errors.NotFound, errors.AlreadyExists, errors.Conflict, errors.Forbidden, errors.Invalid, errors.Throttled)
-"""The API server's own word that it has not written. After any other error it may have, or may yet."""
-_TRIES = 4
-"""Of ending the old keys, when somebody else changes the Agent at the same time (the coordinator writes its status)."""
+_DEFINITE_FAILURES = (
+    errors.NotFound,
+    errors.AlreadyExists,
+    errors.Conflict,
+    errors.Forbidden,
+    errors.Invalid,
+    errors.Throttled,
+)
+"""Errors that guarantee that nothing was written. After any other error, the write may still take effect."""
+_MAX_ATTEMPTS = 4
+"""Attempts to expire the old keys. The coordinator's status updates can cause conflicts."""
 
 
 async def rotate(desk: Desk, name: str, *, days: int, overlap_hours: int, restart: bool) -> None:
-    """A new key for one agent. The ones before count for ``overlap_hours`` more: votes in flight stay valid."""
+    """Rotate an agent's key. Old keys stay valid for ``overlap_hours``, to cover votes in flight."""
     agent = await find_agent(desk, name)
     if agent is None:
         desk.trying(f"rotate the key of agent {name}")
-        raise desk.no(f"there is no Agent {name}", "make the six of them: incident-commander keys init")
+        raise desk.no(f"there is no Agent {name}", "create the Agents: incident-commander keys init")
     now = desk.now().replace(microsecond=0)
     end = now + timedelta(hours=overlap_hours)
-    kept = _kept(desk, agent, now, end)
-    await _must_have_secret(desk, name)
+    retained = _select_retained_keys(desk, agent, now, end)
+    await _require_secret(desk, name)
     key = SigningKey.generate()
     public = public_half(key, now, timedelta(days=days))
     await store(desk, name, key, exists=True, dry_run=True)
-    await _list_beside(desk, agent, kept, public)
-    await _hand_over(desk, agent, key)
-    desk.out.print(styled(f"{name}: new key {key.key_id[:12]}, counts until {format_time(public.not_after)}"))
-    for old in await _end(desk, name, key.key_id, {k.key_id for k in kept}, end):
-        desk.out.print(styled(f"{name}: key {old.key_id[:12]} counts until {format_time(old.not_after)}"))
+    await _publish_new_key(desk, agent, retained, public)
+    await _store_private_key(desk, agent, key)
+    desk.out.print(styled(f"{name}: new key {key.key_id[:12]}, valid until {format_time(public.not_after)}"))
+    for old in await _expire_old_keys(desk, name, key.key_id, {k.key_id for k in retained}, end):
+        desk.out.print(styled(f"{name}: key {old.key_id[:12]} valid until {format_time(old.not_after)}"))
     if restart:
         await _restart(desk, name)
 
 
-def _kept(desk: Desk, agent: Agent, now: datetime, end: datetime) -> list[PublicKey]:
-    """The keys that stay listed beside the new one, as they are. One that would end before it begins is dropped."""
+def _select_retained_keys(desk: Desk, agent: Agent, now: datetime, end: datetime) -> list[PublicKey]:
+    """Return the keys to retain: those that are unexpired and become valid before ``end``."""
     desk.trying(f"rotate the key of agent {agent.metadata.name}")
-    kept = [k for k in agent.spec.public_keys if k.not_after > now and k.not_before < end]
-    if len(kept) >= LISTED_AT_MOST:
-        first = min(k.not_after for k in kept)
+    retained = [k for k in agent.spec.public_keys if k.not_after > now and k.not_before < end]
+    if len(retained) >= LISTED_AT_MOST:
+        first = min(k.not_after for k in retained)
         raise desk.no(
-            f"{len(kept)} keys of it still count, and an Agent lists at most {LISTED_AT_MOST}",
-            f"wait until {format_time(first)}, when the first of them runs out, or remove one from spec.publicKeys",
+            f"the Agent already has {len(retained)} valid keys, and the limit is {LISTED_AT_MOST}",
+            f"wait until {format_time(first)}, when the first one expires, or remove one from spec.publicKeys",
         )
-    return kept
+    return retained
 
 
-async def _must_have_secret(desk: Desk, name: str) -> None:
-    """Where there is none, this is not the agent's namespace, or the Secret was lost: no key may end for either."""
+async def _require_secret(desk: Desk, name: str) -> None:
+    """Raise if the agent's Secret is missing. A wrong namespace or a lost Secret must not expire any key."""
     if await read_key(desk, name, lenient=True) is not None:
         return
     raise CommandError(
         f"rotate the key of agent {name}; nothing was changed",
         f"there is no Secret {desk.namespace}/{secret_of(name)}",
-        f"name the operator's namespace with -n; if it is {desk.namespace} and the Secret was lost: "
+        f"specify the operator's namespace with -n; if it is {desk.namespace} and the Secret was lost: "
         f"incident-commander keys init {desk.flag()}",
         ExitCode.NOT_FOUND,
     )
 
 
-async def _list_beside(desk: Desk, agent: Agent, kept: list[PublicKey], public: PublicKey) -> None:
-    """First: who signs with the new key must be believed. The others count as before."""
+async def _publish_new_key(desk: Desk, agent: Agent, retained: list[PublicKey], public: PublicKey) -> None:
+    """Add the new public key to the Agent, leaving the existing keys valid."""
     name = agent.metadata.name
 
     async def write() -> None:
-        await publish(desk, agent, [*kept, public])
+        await publish(desk, agent, [*retained, public])
 
-    async def landed() -> bool:
-        found = await find_agent(desk, name)
-        return found is not None and any(k.key_id == public.key_id for k in found.spec.public_keys)
+    async def is_written() -> bool:
+        current = await find_agent(desk, name)
+        return current is not None and any(k.key_id == public.key_id for k in current.spec.public_keys)
 
     try:
-        await _sure(write, landed)
-    except _REFUSALS:
+        await _write_and_confirm(write, is_written)
+    except _DEFINITE_FAILURES:
         raise  # nothing was changed
     except errors.ClusterError as error:
-        raise _stands(
+        raise _build_error(
             desk,
             error,
-            f"list the new public key in Agent {name}",
-            f"every key counts as before. Should Agent {name} list key {public.key_id[:12]} after all, remove it from "
-            f"spec.publicKeys: nobody has its private half. Then rotate again",
+            f"publish the new public key in Agent {name}",
+            f"the existing keys are still valid. If Agent {name} lists key {public.key_id[:12]}, remove it from "
+            "spec.publicKeys: its private key was not stored. Then rotate again",
         ) from None
 
 
-async def _hand_over(desk: Desk, agent: Agent, key: SigningKey) -> None:
-    """Store the private half. When it certainly was not stored, the Agent is put back as it was."""
+async def _store_private_key(desk: Desk, agent: Agent, key: SigningKey) -> None:
+    """Store the private key. If the write definitely failed, restore the Agent's previous keys."""
     name = agent.metadata.name
     tried = f"write Secret {desk.namespace}/{secret_of(name)}"
 
     async def write() -> None:
         await store(desk, name, key, exists=True)
 
-    async def landed() -> bool:
-        found = await read_key(desk, name, lenient=True)
-        return found is not None and found.key_id == key.key_id
+    async def is_written() -> bool:
+        current = await read_key(desk, name, lenient=True)
+        return current is not None and current.key_id == key.key_id
 
     try:
-        await _sure(write, landed)
+        await _write_and_confirm(write, is_written)
         return
-    except _REFUSALS as refused:
+    except _DEFINITE_FAILURES as refused:
         error: errors.ClusterError = refused
     except errors.ClusterError as unknown:
-        raise _stands(
+        raise _build_error(
             desk,
             unknown,
             tried,
-            f"it is not known whether it was written, so Agent {name} lists the new key {key.key_id[:12]}, and the "
-            f"keys before it count as they did. Once the API server answers, rotate again",
+            f"the Secret may or may not have been written. Agent {name} lists the new key {key.key_id[:12]}, and the "
+            "old keys are still valid. Rotate again when the API server is available",
         ) from None
     try:
-        found = await find_agent(desk, name)
-        if found is not None:
-            desk.trying(f"put Agent {name} back as it was")
-            await publish(desk, found, _put_back(agent.spec.public_keys, found.spec.public_keys, key.key_id))
-    except errors.IncidentCommanderError as second:
-        raise _stands(
+        current = await find_agent(desk, name)
+        if current is not None:
+            desk.trying(f"restore the keys of Agent {name}")
+            await publish(desk, current, _restore_keys(agent.spec.public_keys, current.spec.public_keys, key.key_id))
+    except errors.IncidentCommanderError as rollback_error:
+        raise _build_error(
             desk,
             error,
             tried,
-            f"Agent {name} lists key {key.key_id[:12]}, whose private half nobody has, and taking it back failed "
-            f"({second}): remove it from spec.publicKeys. The keys before it count as they did",
+            f"Agent {name} lists key {key.key_id[:12]}, whose private key was not stored, and the rollback failed "
+            f"({rollback_error}): remove it from spec.publicKeys. The old keys are still valid",
         ) from None
-    raise _stands(
-        desk, error, tried, f"mend this, then rotate again: Agent {name} was put back, its keys count as before"
+    raise _build_error(
+        desk, error, tried, f"fix this and rotate again: Agent {name} was restored, and its keys are still valid"
     ) from None
 
 
-async def _end(desk: Desk, name: str, new: str, kept: set[str], end: datetime) -> list[PublicKey]:
-    """Let the keys before the new one end; answers them. The Secret holds the new one already."""
-    tried = f"let the keys before the new one end in Agent {name}"
+async def _expire_old_keys(desk: Desk, name: str, new: str, old_ids: set[str], end: datetime) -> list[PublicKey]:
+    """Set the old keys' expiry and return them. The Secret must already hold the new key."""
+    tried = f"expire the old keys of Agent {name}"
     try:
-        for left in reversed(range(_TRIES)):
+        for attempts_left in reversed(range(_MAX_ATTEMPTS)):
             agent = await find_agent(desk, name)
             if agent is None:
                 raise errors.NotFound(f"Agent {name} was deleted meanwhile")
             listed = agent.spec.public_keys
-            ended = [
-                k.model_copy(update={"not_after": min(k.not_after, end)}) if k.key_id in kept else k for k in listed
+            updated = [
+                k.model_copy(update={"not_after": min(k.not_after, end)}) if k.key_id in old_ids else k for k in listed
             ]
             desk.trying(tried)
             try:
-                if ended != listed:
-                    await publish(desk, agent, ended)
+                if updated != listed:
+                    await publish(desk, agent, updated)
             except errors.Conflict:
-                if not left:
+                if not attempts_left:
                     raise
             else:
-                return [k for k in ended if k.key_id in kept]
+                return [k for k in updated if k.key_id in old_ids]
     except errors.ClusterError as error:
-        raise _stands(
+        raise _build_error(
             desk,
             error,
             tried,
-            f"the new key {new[:12]} is stored and counts; the ones before it still count as long as they did. Restart "
+            f"the new key {new[:12]} is stored and valid, but the old keys keep their original expiry. Restart "
             f"the agent: kubectl rollout restart deployment/agent-{name} {desk.flag()}; then set their notAfter to "
             f"{format_time(end)}: kubectl edit agent {name}",
         ) from None
-    raise AssertionError("the last try answers or raises")
+    raise AssertionError("the last attempt returns or raises")
 
 
-def _put_back(before: Sequence[PublicKey], now: Sequence[PublicKey], new: str) -> list[PublicKey]:
-    """What was listed before, and what somebody else has listed meanwhile."""
+def _restore_keys(before: Sequence[PublicKey], now: Sequence[PublicKey], new: str) -> list[PublicKey]:
+    """Return the original keys plus any added concurrently, without the new key."""
     others = [k for k in now if k.key_id != new]
     dropped = [k for k in before if all(k.key_id != other.key_id for other in others)]
     return [*dropped, *others][-LISTED_AT_MOST:]
 
 
-async def _sure(write: Callable[[], Awaitable[None]], landed: Callable[[], Awaitable[bool]]) -> None:
-    """A write whose answer was lost is done when what it wrote is there. Raises ClusterError as ``write`` does."""
+async def _write_and_confirm(write: Callable[[], Awaitable[None]], landed: Callable[[], Awaitable[bool]]) -> None:
+    """Run ``write``. If its outcome is unknown, check with ``landed`` and raise only if it did not take effect."""
     try:
         await write()
-    except _REFUSALS:
+    except _DEFINITE_FAILURES:
         raise
     except errors.ClusterError:
         try:
@@ -207,17 +213,17 @@ async def _sure(write: Callable[[], Awaitable[None]], landed: Callable[[], Await
             raise
 
 
-def _stands(desk: Desk, error: errors.ClusterError, tried: str, advice: str) -> CommandError:
-    """What was tried and found, and in what state everything is now."""
+def _build_error(desk: Desk, error: errors.ClusterError, tried: str, advice: str) -> CommandError:
+    """Build an error whose advice describes the state of the interrupted rotation."""
     return CommandError(tried, str(error), advice, explain(error, tried, desk.program).code)
 
 
 async def _restart(desk: Desk, name: str) -> None:
-    """A process reads its key when it starts. Where no Deployment of ours runs the agent, say what to do."""
+    """Restart the agent's Deployment to load the new key, or print instructions if there is none."""
     at = format_time(desk.now())
     body = {"spec": {"template": {"metadata": {"annotations": {ANNOTATION_RESTARTED_AT: at}}}}}
     for deployment in (f"agent-{name}", "all-in-one"):
-        desk.trying(f"restart Deployment {desk.namespace}/{deployment}, which still signs with the key before")
+        desk.trying(f"restart Deployment {desk.namespace}/{deployment}, which still signs with the old key")
         try:
             await desk.merge(kinds.DEPLOYMENT, desk.namespace, deployment, body, FIELD_MANAGER)
         except errors.NotFound:
@@ -226,6 +232,6 @@ async def _restart(desk: Desk, name: str) -> None:
             raise desk.no(
                 str(error), f"the new key is stored: kubectl rollout restart deployment/{deployment} {desk.flag()}"
             ) from None
-        desk.out.print(styled(f"{name}: restarting Deployment {deployment}, which then signs with it"))
+        desk.out.print(styled(f"{name}: restarting Deployment {deployment} to load the new key"))
         return
-    desk.out.print(styled(f"{name}: no Deployment of it in namespace {desk.namespace}; restart its process"))
+    desk.out.print(styled(f"{name}: no Deployment found in namespace {desk.namespace}; restart its process"))

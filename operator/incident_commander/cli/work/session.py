@@ -1,4 +1,4 @@
-"""What a command works with: a cluster, a namespace, the time, and two consoles."""
+"""The context of a command: cluster connection, namespace, clock and consoles."""
 
 from __future__ import annotations
 
@@ -29,13 +29,13 @@ from incident_commander.errors import ConfigurationError, Forbidden, IncidentCom
 from incident_commander.evidence import fields
 from incident_commander.ports import Cluster, Object, PatchType
 
-_POD = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
-_Read = TypeVar("_Read", Incident, Agent, NotificationPolicy)
+_POD_NAMESPACE_FILE = Path("/var/run/secrets/kubernetes.io/serviceaccount/namespace")
+_Resource = TypeVar("_Read", Incident, Agent, NotificationPolicy)
 
 
 @dataclass(frozen=True, slots=True)
 class Connection:
-    """An API server, the namespace that its context names, and how to hang up."""
+    """A cluster client, its default namespace and a function to close it."""
 
     cluster: Cluster
     namespace: str
@@ -43,7 +43,7 @@ class Connection:
 
 
 async def connect(where: Where) -> Connection:
-    """The API server that kubectl would talk to."""
+    """Connect to the API server that kubectl would use."""
     from incident_commander.adapters.kubernetes.cluster import KubernetesCluster
 
     cluster = await KubernetesCluster.connect(where.kubeconfig, where.context, user_agent="kubectl-incident")
@@ -51,23 +51,25 @@ async def connect(where: Where) -> Connection:
 
 
 def current_namespace(kubeconfig: str | None, context: str | None) -> str:
-    """Of the context of the kubeconfig, else of the pod, else ``default``.
+    """Return the namespace of the kubeconfig context, else that of the pod, else ``default``.
 
-    What cannot be read is left to the connection to complain about.
+    Kubeconfig errors are ignored here and reported when connecting.
     """
-    where = located(kubeconfig, context)
-    if where is None:
-        return (_POD.read_text(encoding="utf-8").strip() if _POD.is_file() else "") or "default"
+    path = located(kubeconfig, context)
+    if path is None:
+        return (
+            _POD_NAMESPACE_FILE.read_text(encoding="utf-8").strip() if _POD_NAMESPACE_FILE.is_file() else ""
+        ) or "default"
     try:
-        found = Kubeconfig.read(where)
-        return str(found.contexts[found.context_name(context)].get("namespace") or "default")
+        config = Kubeconfig.read(path)
+        return str(config.contexts[config.context_name(context)].get("namespace") or "default")
     except ConfigurationError:
         return "default"
 
 
 @dataclass(frozen=True, slots=True)
 class Session:
-    """What the process brings; tests bring another. ``program`` is how the user calls us."""
+    """Process-level dependencies that tests can replace. ``program`` is the command name that the user typed."""
 
     connect: Callable[[Where], Awaitable[Connection]] = connect
     now: Callable[[], datetime] = lambda: datetime.now(UTC)
@@ -75,7 +77,7 @@ class Session:
 
 
 class Desk:
-    """One command being carried out; without a connection where it works on files alone."""
+    """The context of one running command. Commands that only use files have no connection."""
 
     def __init__(self, session: Session, connection: Connection | None, where: Where) -> None:
         self._connection = connection
@@ -95,60 +97,60 @@ class Desk:
         return self._connection.cluster
 
     def trying(self, what: str, namespace: str | None = None) -> None:
-        """Say what comes next, in words that follow "cannot", for the error that may come of it."""
+        """Record the next operation and its namespace for error messages. ``what`` follows the word "cannot"."""
         self.tried, self.tried_namespace = what, namespace
 
     def no(self, found: str, advice: str) -> CommandError:
-        """The answer is no."""
+        """Build an error with exit code 1 for the current operation."""
         return CommandError(self.tried, found, advice)
 
     def tell_command(self, what: str, command: str) -> None:
-        """Print a command to paste, on one line whatever the width is."""
+        """Print a command without wrapping it, so that it can be pasted."""
         self.out.print(styled(f"{what}: {command}"), soft_wrap=True)
 
     def flag(self) -> str:
-        """How to name this namespace on a command line."""
+        """Return the ``-n`` option for the current namespace."""
         return f"-n {self.namespace}"
 
     async def incident(self, name: str) -> tuple[Object, Incident]:
-        """An Incident as stored, and read."""
+        """Fetch an Incident and return it both raw and parsed."""
         self.trying(f"read Incident {self.namespace}/{name}", self.namespace)
         stored = await self.cluster.get(kinds.INCIDENT, self.namespace, name)
         return stored, read_as(Incident, stored, self.tried)
 
     async def namespace_must_exist(self, namespace: str, advice: str) -> None:
-        """That nothing is found must not read as good news where only the name is misspelt. Raises ``CommandError``."""
+        """Raise ``CommandError`` if the namespace does not exist, so that a typo is not reported as healthy."""
         try:
             await self.cluster.get(kinds.NAMESPACE, None, namespace)
         except NotFound:
             raise CommandError(self.tried, f"there is no namespace {namespace}", advice, ExitCode.NOT_FOUND) from None
         except Forbidden:
-            return  # who may not read namespaces is told what is found in it
+            return  # The user may still have access to objects in the namespace.
 
     async def merge(
         self, kind: Kind, namespace: str | None, name: str, change: Object, manager: str, *, dry_run: bool = False
     ) -> None:
-        """Write these fields of an object, and leave its others alone."""
+        """Apply a JSON merge patch to an object."""
         merge = PatchType.MERGE
         await self.cluster.patch(
             kind, namespace, name, change, patch_type=merge, dry_run=dry_run, field_manager=manager
         )
 
     async def agents(self) -> list[Agent]:
-        """All Agents. One that cannot be understood is an error: leaving it out would change the quorum."""
-        self.trying("list the Agents, whose public keys votes are verified with")
+        """Return all Agents. An invalid one is an error, because skipping it would change the quorum."""
+        self.trying("list the Agents to read their public keys")
         return [read_as(Agent, item, self.tried) for item in await self.cluster.list(kinds.AGENT)]
 
     async def username(self) -> str:
-        """Who we are to the API server."""
-        self.trying("ask the API server who you are (SelfSubjectReview)")
-        found = await whoami(self.cluster)
-        if not found.username:
-            raise self.no("the answer names no user", "log in to the cluster, then repeat")
-        return found.username
+        """Return the caller's Kubernetes user name."""
+        self.trying("determine your user name (SelfSubjectReview)")
+        identity = await whoami(self.cluster)
+        if not identity.username:
+            raise self.no("the response has no user name", "log in to the cluster and retry")
+        return identity.username
 
     def confirm(self, question: str, *, yes: bool) -> None:
-        """Ask, unless ``yes``. Anything but a yes ends the command; so does the end of input."""
+        """Prompt for confirmation unless ``yes`` is set. Raises ``CommandError`` on refusal or end of input."""
         if yes:
             return
         try:
@@ -156,61 +158,61 @@ class Desk:
         except typer.Abort:
             agreed = False
         if not agreed:
-            raise self.no("you did not confirm; nothing was written", "repeat and answer y, or give --yes")
+            raise self.no("you did not confirm; nothing was written", "retry and answer y, or pass --yes")
 
 
-TO_VERIFY = "Who verifies needs ClusterRole incident-verifier, bound cluster-wide: Agents are of no namespace"
-"""For who may not read Agents: a RoleBinding of incident-approver does not give it."""
+TO_VERIFY = "To verify, bind ClusterRole incident-verifier with a ClusterRoleBinding: Agents are cluster-scoped"
+"""Advice for users who cannot read Agents. A RoleBinding to incident-approver does not grant that."""
 
 
 def carry_out(context: typer.Context, where: Where, work: Callable[[Desk], Awaitable[ExitCode | None]]) -> None:
-    """Connect, work, hang up; print what went wrong; leave with the exit code."""
+    """Run ``work`` with a cluster connection, print any error and exit with its code."""
     session = session_of(context)
-    code = asyncio.run(_carry_out(session, where, work))
+    code = asyncio.run(_run_connected(session, where, work))
     raise typer.Exit(code)
 
 
 def session_of(context: typer.Context) -> Session:
-    """The session that a test gave, or the process's own."""
+    """Return the session injected by a test, or the default one."""
     if isinstance(context.obj, Session):
         return context.obj
     return Session(program=context.find_root().info_name or "incident-commander")
 
 
 def fail(error: IncidentCommanderError, tried: str, program: str, namespace: str | None = None) -> ExitCode:
-    """Print an error for people on standard error."""
+    """Print an error to standard error and return its exit code."""
     explained = explain(error, tried, program, namespace)
     explained.show(console(stderr=True))
     return explained.code
 
 
-class _Page(Console):
-    """A file or a pipe is not filled up to the width of a terminal: lines end where their text does."""
+class _UnpaddedConsole(Console):
+    """A console for files and pipes, which does not pad lines to the terminal width."""
 
     def print(self, *objects: Any, **options: Any) -> None:
-        """As a console does, without blanks at the ends of lines."""
+        """Print without trailing whitespace."""
         with self.capture() as captured:
             super().print(*objects, **options)
-        self.file.write(_BLANKS.sub("", captured.get()))
+        self.file.write(_TRAILING_WHITESPACE.sub("", captured.get()))
         self.file.flush()
 
 
-_BLANKS = re.compile(r"[ \t]+(?=\n|$)")
+_TRAILING_WHITESPACE = re.compile(r"[ \t]+(?=\n|$)")
 
 
 def console(*, stderr: bool = False) -> Console:
-    """Markup, highlighting and emoji codes are off: text of others must stay text.
+    """Create a console with markup, highlighting and emoji disabled, so that untrusted text is printed literally.
 
-    With NO_COLOR set, it is plain text: neither colours nor bold.
+    NO_COLOR disables both colours and bold.
     """
     file = sys.stderr if stderr else sys.stdout
-    kind = Console if file.isatty() else _Page
+    kind = Console if file.isatty() else _UnpaddedConsole
     colours: Literal["auto"] | None = None if os.environ.get("NO_COLOR") else "auto"
     return kind(file=file, markup=False, highlight=False, emoji=False, color_system=colours)
 
 
-def read_as(model: type[_Read], stored: Object, tried: str) -> _Read:
-    """Parse, or say which field is wrong."""
+def read_as(model: type[_Resource], stored: Object, tried: str) -> _Resource:
+    """Parse an object, or raise ``CommandError`` naming the first invalid field."""
     try:
         return model.model_validate(stored)
     except ValidationError as error:
@@ -219,29 +221,31 @@ def read_as(model: type[_Read], stored: Object, tried: str) -> _Read:
     name = fields.text(stored, "metadata", "name") or "?"
     raise CommandError(
         tried,
-        f"{model.__name__} {name} does not have the shape of this version: {path}: {first['msg']}",
-        "use the version of this program that fits the installed CRDs, or correct the field",
+        f"{model.__name__} {name} does not match this version's schema: {path}: {first['msg']}",
+        "use the CLI version that matches the installed CRDs, or correct the field",
     )
 
 
 @dataclass(frozen=True, slots=True)
 class Whoami:
-    """``username`` is empty where the answer names nobody; ``server_time`` is to the second, None where not told."""
+    """The caller's user name (empty if unknown) and the API server's time to the second (None if unknown)."""
 
     username: str
     server_time: datetime | None
 
 
 async def whoami(cluster: Cluster) -> Whoami:
-    """By a SelfSubjectReview. Raises ``ClusterError``."""
-    answer = await cluster.create(kinds.SELF_SUBJECT_REVIEW, None, kinds.SELF_SUBJECT_REVIEW.body())
-    name = ((answer.get("status") or {}).get("userInfo") or {}).get("username")
-    stamp = (answer.get("metadata") or {}).get("creationTimestamp")
+    """Identify the caller with a SelfSubjectReview. Raises ``ClusterError``."""
+    review = await cluster.create(kinds.SELF_SUBJECT_REVIEW, None, kinds.SELF_SUBJECT_REVIEW.body())
+    name = ((review.get("status") or {}).get("userInfo") or {}).get("username")
+    stamp = (review.get("metadata") or {}).get("creationTimestamp")
     at = datetime.fromisoformat(stamp).astimezone(UTC) if isinstance(stamp, str) else None
     return Whoami(name if isinstance(name, str) else "", at)
 
 
-async def _carry_out(session: Session, where: Where, work: Callable[[Desk], Awaitable[ExitCode | None]]) -> ExitCode:
+async def _run_connected(
+    session: Session, where: Where, work: Callable[[Desk], Awaitable[ExitCode | None]]
+) -> ExitCode:
     try:
         connection = await session.connect(where) if where.connected else None
     except IncidentCommanderError as error:

@@ -1,4 +1,4 @@
-"""list, show, timeline: nothing is written."""
+"""The read-only commands ``list``, ``show``, ``proposal`` and ``timeline``."""
 
 from __future__ import annotations
 
@@ -33,34 +33,34 @@ from incident_commander.history.words.story import opened_at, story
 from incident_commander.ports import Object, Recalled, Similar
 from incident_commander.ports.cluster import pages
 
-_LISTED = frozenset({"phase", "outcome", "target", "cause", "action", "cascade"})
+_LIST_STATUS_FIELDS = frozenset({"phase", "outcome", "target", "cause", "action", "cascade"})
 
 
 async def list_incidents(desk: Desk, output: Output) -> None:
-    """Open ones first, the newest first among each."""
-    where = None if desk.everywhere else desk.namespace
-    desk.trying("list the Incidents" + (f" of namespace {where}" if where else ""))
+    """Print open Incidents, then finished ones, each newest first."""
+    namespace = None if desk.everywhere else desk.namespace
+    desk.trying("list the Incidents" + (f" of namespace {namespace}" if namespace else ""))
     if output is not Output.TABLE:
-        stored = await desk.cluster.list(kinds.INCIDENT, where)
+        stored = await desk.cluster.list(kinds.INCIDENT, namespace)
         print_data(desk.out, {"apiVersion": "v1", "kind": "List", "items": stored}, output)
         return
-    found = pages(desk.cluster, kinds.INCIDENT, namespace=where)
-    incidents = [read_as(Incident, _in_short(item), desk.tried) async for page in found for item in page]
+    result_pages = pages(desk.cluster, kinds.INCIDENT, namespace=namespace)
+    incidents = [read_as(Incident, _trim_for_list(item), desk.tried) async for page in result_pages for item in page]
     incidents.sort(key=lambda i: opened_at(i) or desk.now(), reverse=True)
     incidents.sort(key=lambda i: i.status.phase.terminal)
     if incidents:
         desk.out.print(IncidentTable(incidents, desk.now(), desk.everywhere))
     else:
-        if where is not None:
-            every = f"`{desk.program} list -A` shows the Incidents of all; `kubectl get namespaces` shows what there is"
-            await desk.namespace_must_exist(where, every)
-        place = "in any namespace" if where is None else f"in namespace {where}; -A looks in all"
-        desk.out.print(styled(f"No Incidents {place}."))
+        if namespace is not None:
+            hint = f"list all Incidents with `{desk.program} list -A`, or namespaces with `kubectl get namespaces`"
+            await desk.namespace_must_exist(namespace, hint)
+        scope = "in any namespace" if namespace is None else f"in namespace {namespace}; use -A for all namespaces"
+        desk.out.print(styled(f"No Incidents {scope}."))
 
 
-def _in_short(stored: Object) -> Object:
-    """What the table shows of an Incident: there may be thousands, and each is large."""
-    status = {key: value for key, value in fields.mapping(stored, "status").items() if key in _LISTED}
+def _trim_for_list(stored: Object) -> Object:
+    """Keep only the fields that the list shows, to save memory with thousands of Incidents."""
+    status = {key: value for key, value in fields.mapping(stored, "status").items() if key in _LIST_STATUS_FIELDS}
     status["timeline"] = fields.items(stored, "status", "timeline")[:1]
     spec = {
         key: value for key, value in fields.mapping(stored, "spec").items() if key in ("severity", "targetRef", "claim")
@@ -70,14 +70,14 @@ def _in_short(stored: Object) -> Object:
 
 
 async def show(desk: Desk, name: str, output: PageOutput, store: Path | None = None) -> None:
-    """One screen, everything, or the object."""
+    """Print an Incident as a summary, in detail, or as JSON or YAML."""
     stored, incident = await desk.incident(name)
     if output not in (PageOutput.TABLE, PageOutput.WIDE):
         print_data(desk.out, stored, Output(output))
         return
     next_step = await obstacle(desk, incident)
     next_step = next_step or advice(incident, desk.program, desk.now()) + await allowed_since(desk, incident)
-    effects, changed = await _effects(desk, incident), await _changed_before(desk, incident)
+    effects, changed = await _find_effects(desk, incident), await _read_prior_changes(desk, incident)
     wide = output is PageOutput.WIDE
     page = incident_page(
         incident,
@@ -85,7 +85,7 @@ async def show(desk: Desk, name: str, output: PageOutput, store: Path | None = N
         advice=next_step,
         effects=effects,
         changed=changed,
-        past=await _past(desk, incident, Place(OPERATOR_NAMESPACE, store)),
+        past=await _find_similar(desk, incident, Place(OPERATOR_NAMESPACE, store)),
         program=desk.program,
         wide=wide,
     )
@@ -93,7 +93,7 @@ async def show(desk: Desk, name: str, output: PageOutput, store: Path | None = N
 
 
 async def why(desk: Desk, name: str) -> None:
-    """Which sentence came from whom."""
+    """Print the source of each statement about an Incident."""
     from incident_commander.cli.render.why import why_page
 
     _, incident = await desk.incident(name)
@@ -101,7 +101,7 @@ async def why(desk: Desk, name: str) -> None:
 
 
 def why_of_file(file: Path, name: str, namespace: str | None, session: Session) -> ExitCode:
-    """The same of one that was exported: what models answered is checked again."""
+    """Print ``show --why`` for an exported Incident, validating the recorded model responses again."""
     from incident_commander.cli.render.why import why_page
     from incident_commander.llm.playback import played_back
 
@@ -115,15 +115,15 @@ def why_of_file(file: Path, name: str, namespace: str | None, session: Session) 
 
 
 async def proposal(desk: Desk, name: str) -> None:
-    """Patches of a kustomization, the reason above each."""
+    """Print an Incident's GitOps proposal as Kustomize patches."""
     _, incident = await desk.incident(name)
     plan = incident.status.plan
     text = kustomize_patches(await _restore_proposal(desk, plan)) if plan is not None else ""
     if not text:
         raise CommandError(
             f"print a proposal of {incident.key}",
-            "its plan proposes nothing for a repository" if plan is not None else "it has no plan",
-            f"see what it found and did: `{desk.program} show {name} -n {incident.metadata.namespace}`",
+            "the plan has no GitOps proposal" if plan is not None else "the Incident has no plan",
+            f"review the Incident: `{desk.program} show {name} -n {incident.metadata.namespace}`",
         )
     desk.out.file.write(text)
 
@@ -141,7 +141,7 @@ async def _restore_proposal(desk: Desk, plan: Plan) -> Plan:
 
 
 async def timeline(desk: Desk, name: str, output: Output) -> None:
-    """The story only."""
+    """Print an Incident's timeline."""
     _, incident = await desk.incident(name)
     entries = story(incident)
     if output is Output.TABLE:
@@ -150,10 +150,10 @@ async def timeline(desk: Desk, name: str, output: Output) -> None:
         print_data(desk.out, [entry.to_json() for entry in entries], output)
 
 
-async def _effects(desk: Desk, incident: Incident) -> list[Incident]:
-    """The Incidents that name this one as their root, as far as they can be read.
+async def _find_effects(desk: Desk, incident: Incident) -> list[Incident]:
+    """Return the readable Incidents whose root is this one.
 
-    Of one that is not archived only such as are not, either: thousands may be, and a person waits.
+    For speed, archived Incidents are searched only if this one is archived too.
     """
     ref, namespace = incident.spec.target_ref, incident.metadata.namespace
     where = namespace if ref is not None and ref.namespace == namespace else None
@@ -167,24 +167,24 @@ async def _effects(desk: Desk, incident: Incident) -> list[Incident]:
                     with contextlib.suppress(CommandError):
                         effects.append(read_as(Incident, stored, desk.tried))
     except ClusterError:
-        return []  # the page is worth more than this part of it
+        return []  # Optional data: show the page without it.
     return effects
 
 
-async def _changed_before(desk: Desk, incident: Incident) -> list[Edited]:
-    """As far as it can be read."""
+async def _read_prior_changes(desk: Desk, incident: Incident) -> list[Edited]:
+    """Return the changes that preceded the Incident, or none if the journal is unreadable."""
     try:
         return await changed_before(MemoryForPeople(desk.cluster, desk.now, OPERATOR_NAMESPACE), incident)
     except ClusterError:
-        return []  # the page is worth more than this part of it
+        return []  # Optional data: show the page without it.
 
 
-async def _past(desk: Desk, incident: Incident, place: Place) -> Sequence[Similar]:
-    """Those it is like, as far as they can be read."""
+async def _find_similar(desk: Desk, incident: Incident, location: Place) -> Sequence[Similar]:
+    """Return similar past Incidents, or none if the history is unreadable."""
     try:
-        found = await recalled(desk, incident, place)
-    except (ClusterError, StoreError) as error:  # the page is worth more than this part of it
-        found = Recalled([], [f"past incidents were not asked: {error}"])
-    for gap in found.gaps if place.store is not None else ():
+        result = await recalled(desk, incident, location)
+    except (ClusterError, StoreError) as error:  # Optional data: show the page without it.
+        result = Recalled([], [f"past incidents were not searched: {error}"])
+    for gap in result.gaps if location.store is not None else ():
         console(stderr=True).print(styled(f"Note: {gap}.", "dim"))
-    return found.similar
+    return result.similar

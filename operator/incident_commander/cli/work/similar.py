@@ -1,4 +1,4 @@
-"""similar: past Incidents that one is like."""
+"""``similar``: find past Incidents that resemble a given one."""
 
 from __future__ import annotations
 
@@ -23,41 +23,49 @@ from incident_commander.ports.cluster import pages
 
 
 async def similar_to(desk: Desk, name: str, place: Place, output: Output) -> None:
-    """The most alike first."""
+    """Print similar Incidents, the closest first."""
     _, incident = await desk.incident(name)
     desk.trying(f"find Incidents like {incident.key}")
-    found = await recalled(desk, incident, place)
+    result = await recalled(desk, incident, place)
     if output is not Output.TABLE:
-        print_data(desk.out, {"similar": [_data(one) for one in found.similar], "notes": [*found.gaps]}, output)
+        print_data(
+            desk.out,
+            {"similar": [_serialize_match(match) for match in result.similar], "notes": [*result.gaps]},
+            output,
+        )
         return
-    none = styled(f"Nothing like {incident.key} is {'in what could be asked' if found.gaps else 'remembered'}.")
-    desk.out.print(SimilarView(found.similar) if found.similar else none)
-    for gap in found.gaps:
+    empty_message = styled(
+        f"No Incidents similar to {incident.key} in the {'accessible ' if result.gaps else ''}history."
+    )
+    desk.out.print(SimilarView(result.similar) if result.similar else empty_message)
+    for gap in result.gaps:
         desk.out.print(styled(f"Note: {gap}.", "dim"))
 
 
-def _data(one: Similar) -> Object:
-    """Of a record what is memory's."""
-    pattern = one.pattern.model_dump(mode="json", by_alias=True, exclude_none=True, include={*Pattern.model_fields})
-    return {**pattern, "share": round(one.share, 2), "common": [*one.common]}
+def _serialize_match(match: Similar) -> Object:
+    """Serialise a match, keeping only the fields of ``Pattern``."""
+    pattern = match.pattern.model_dump(mode="json", by_alias=True, exclude_none=True, include={*Pattern.model_fields})
+    return {**pattern, "share": round(match.share, 2), "common": [*match.common]}
 
 
 async def recalled(desk: Desk, incident: Incident, place: Place) -> Recalled:
-    """From the records, and from the Incidents of its namespace that are not archived: some have no record yet."""
-    to = question_of(incident)
-    if to is None:
+    """Search the history and the namespace's unarchived Incidents, which may have no record yet."""
+    query = question_of(incident)
+    if query is None:
         return Recalled([])
-    where, recent = place.operator_namespace, await _recent(desk, incident.metadata.namespace)
+    namespace, recent = place.operator_namespace, await _recent(desk, incident.metadata.namespace)
     explanation = incident.status.explanation
-    likenesses = {one.uid: one.percent for one in explanation.likenesses} if explanation is not None else {}
+    likenesses = (
+        {likeness.uid: likeness.percent for likeness in explanation.likenesses} if explanation is not None else {}
+    )
     try:
         with opened(place.store) if place.store is not None else nullcontext() as store:
-            memory: IncidentMemory = RecordedMemory(desk.cluster, desk.now, where, store, recent, likenesses)
-            return await memory.similar(to)
+            memory: IncidentMemory = RecordedMemory(desk.cluster, desk.now, namespace, store, recent, likenesses)
+            return await memory.similar(query)
     except Forbidden:
-        role = f"Role incident-commander-records-reader in namespace {where}"
-        gap = f"only recent Incidents of this namespace were asked; {role} shows a year"
-        return Recalled(similar(to, recent), [gap])
+        role = f"Role incident-commander-records-reader in namespace {namespace}"
+        gap = f"only recent Incidents in this namespace were searched; {role} grants access to a year of history"
+        return Recalled(similar(query, recent), [gap])
 
 
 async def _recent(desk: Desk, namespace: str | None) -> list[Pattern]:
@@ -65,7 +73,7 @@ async def _recent(desk: Desk, namespace: str | None) -> list[Pattern]:
     async for page in pages(desk.cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
         for stored in page:
             with suppress(CommandError):
-                one = read_as(Incident, stored, desk.tried)
-                pattern = pattern_of(one) if one.status.outcome is not None else None
+                incident = read_as(Incident, stored, desk.tried)
+                pattern = pattern_of(incident) if incident.status.outcome is not None else None
                 past += [pattern] if pattern is not None else []
     return past

@@ -1,4 +1,4 @@
-"""Lengths of time as people type them: 30m, 2h, 1d."""
+"""Parse durations such as 30m, 2h and 1d."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ _UNITS = {"s": "seconds", "m": "minutes", "h": "hours", "d": "days"}
 
 
 def span(text: str, option: str, tried: str) -> timedelta:
-    """What the option says. Raises ``CommandError`` in words that follow "cannot" (``tried``)."""
-    found = re.fullmatch(r"(\d{1,6})([smhd])", text.strip())
-    if found is None:
-        raise CommandError(tried, "it is no time", f"write for example {option} 30m, 2h or 1d", ExitCode.USAGE)
-    return timedelta(**{_UNITS[found[2]]: int(found[1])})
+    """Parse a duration option. Raises ``CommandError`` for the operation ``tried``."""
+    match = re.fullmatch(r"(\d{1,6})([smhd])", text.strip())
+    if match is None:
+        raise CommandError(tried, "invalid duration", f"use for example {option} 30m, 2h or 1d", ExitCode.USAGE)
+    return timedelta(**{_UNITS[match[2]]: int(match[1])})

@@ -20,23 +20,25 @@ TARGETS: tuple[tuple[Kind, tuple[str, ...]], ...] = (
     (kinds.PERSISTENT_VOLUME_CLAIM, ("pvc",)),
     (kinds.HORIZONTAL_POD_AUTOSCALER, ("hpa",)),
 )
-"""What an Incident can be about, with kubectl's short names."""
+"""The supported target kinds, with kubectl's short names."""
 
 
 def parse_target(target: str, tried: str) -> tuple[Kind, str]:
-    """The kind and the name. Raises ``CommandError`` that says what can be named, and how."""
-    word, slash, name = target.partition("/")
-    wanted = word.lower()
+    """Parse KIND/NAME. Raises ``CommandError`` listing the supported kinds."""
+    kind_name, slash, name = target.partition("/")
+    lowered = kind_name.lower()
     for kind, short in TARGETS:
-        if wanted in (kind.kind.lower(), kind.plural, kind.resource, *short):
+        if lowered in (kind.kind.lower(), kind.plural, kind.resource, *short):
             if slash and name and "/" not in name:
                 return kind, name
-            raise CommandError(tried, f"{target!r} names no object", f"write {word}/NAME", ExitCode.USAGE)
+            raise CommandError(
+                tried, f"{target!r} is not in the form KIND/NAME", f"write {kind_name}/NAME", ExitCode.USAGE
+            )
     known = [kind.kind.lower() for kind, _ in TARGETS]
-    near = get_close_matches(wanted, known, n=1)
+    suggestions = get_close_matches(lowered, known, n=1)
     advice = f"use one of: {', '.join(known)}; as in deployment/web"
-    if near:
-        advice = f"did you mean {near[0]}{slash}{name}? {advice}"
+    if suggestions:
+        advice = f"did you mean {suggestions[0]}{slash}{name}? {advice}"
     elif not slash:
-        advice = f"write KIND/NAME, for example deployment/{word}; {advice}"
-    raise CommandError(tried, f"{word!r} is not something an Incident can be about", advice, ExitCode.USAGE)
+        advice = f"write KIND/NAME, for example deployment/{kind_name}; {advice}"
+    raise CommandError(tried, f"{kind_name!r} is not a supported target kind", advice, ExitCode.USAGE)

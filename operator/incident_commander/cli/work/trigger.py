@@ -1,4 +1,4 @@
-"""trigger: an Incident by hand, as if an alert had fired for the target."""
+"""``trigger``: open an Incident manually."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from incident_commander.ports import Object
 
 
 async def trigger(desk: Desk, target: str, *, reason: str, severity: Severity, operator_namespace: str) -> None:
-    """Create the Incident and say how to follow it. An open one of the same target is named instead."""
+    """Create an Incident for the target. Raises ``CommandError`` if one is already open."""
     desk.trying(f"open an Incident for {target}")
     kind, name = parse_target(target, desk.tried)
     namespace = desk.namespace if kind.namespaced else operator_namespace
@@ -28,8 +28,8 @@ async def trigger(desk: Desk, target: str, *, reason: str, severity: Severity, o
     desk.trying(
         f"read {kind.kind} {name}" + (f" in namespace {namespace}" if kind.namespaced else ""), target_namespace
     )
-    found = await desk.cluster.get(kind, target_namespace, name)
-    meta = found.get("metadata") or {}
+    target_object = await desk.cluster.get(kind, target_namespace, name)
+    meta = target_object.get("metadata") or {}
     ref = TargetRef(
         api_version=kind.api_version,
         kind=kind.kind,
@@ -37,10 +37,10 @@ async def trigger(desk: Desk, target: str, *, reason: str, severity: Severity, o
         name=name,
         uid=meta.get("uid"),
     )
-    await _refuse_second(desk, ref, namespace)
+    await _reject_duplicate(desk, ref, namespace)
     desk.trying(f"create an Incident for {ref} in namespace {namespace}")
     user = await desk.username()
-    body = _incident(ref, namespace, redact(reason), severity, user)
+    body = _build_incident(ref, namespace, redact(reason), severity, user)
     desk.trying(f"create an Incident for {ref} in namespace {namespace}")
     stored = await desk.cluster.create(kinds.INCIDENT, namespace, body, field_manager=FIELD_MANAGER)
     created = stored["metadata"]["name"]
@@ -48,29 +48,29 @@ async def trigger(desk: Desk, target: str, *, reason: str, severity: Severity, o
     desk.tell_command("Follow it", f"{desk.program} show {created} -n {namespace}")
 
 
-async def _refuse_second(desk: Desk, ref: TargetRef, namespace: str) -> None:
-    desk.trying(f"see whether an Incident is open for {ref}")
+async def _reject_duplicate(desk: Desk, ref: TargetRef, namespace: str) -> None:
+    desk.trying(f"check whether an Incident is open for {ref}")
     labels = f"{LABEL_TARGET_HASH}={target_hash(ref)},{NOT_ARCHIVED}"
     for item in await desk.cluster.list(kinds.INCIDENT, namespace, labels=labels):
         incident = read_as(Incident, item, desk.tried)
         if not incident.status.phase.terminal:
             desk.trying(f"open a second Incident for {ref}")
             raise desk.no(
-                f"Incident {incident.key} is open for it, in phase {incident.status.phase}",
+                f"Incident {incident.key} is already open, in phase {incident.status.phase}",
                 f"follow that one: `{desk.program} show {incident.metadata.name} -n {namespace}`",
             )
 
 
-def _incident(ref: TargetRef, namespace: str, reason: str, severity: Severity, user: str) -> Object:
-    said = f": {reason}" if reason else ""
+def _build_incident(ref: TargetRef, namespace: str, reason: str, severity: Severity, user: str) -> Object:
+    suffix = f": {reason}" if reason else ""
     name = f"manual-{ref.name[:40].strip('-.')}-{secrets.token_hex(4)}"
     return kinds.INCIDENT.body(
         metadata={
             "name": name.replace(".", "-"),
             "namespace": namespace,
-            # As the gateway labels its own: alerts about the same target then join this Incident.
+            # Use the gateway's label, so that later alerts for this target join the Incident.
             "labels": {LABEL_TARGET_HASH: target_hash(ref)},
             "annotations": {ANNOTATION_OMITTED: Omitted().to_text()},
         },
-        spec=IncidentSpec(severity=severity, target_ref=ref, description=f"Opened by {user}{said}").to_json(),
+        spec=IncidentSpec(severity=severity, target_ref=ref, description=f"Opened by {user}{suffix}").to_json(),
     )

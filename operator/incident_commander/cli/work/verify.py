@@ -1,4 +1,4 @@
-"""verify: whether the record of a decision proves what it says, on line or from files alone."""
+"""``verify``: check an Incident's certificate, in a cluster or from exported files."""
 
 from __future__ import annotations
 
@@ -28,14 +28,14 @@ from incident_commander.ports import Object
 
 
 async def verify_on_line(desk: Desk, name: str, output: Output) -> ExitCode:
-    """Incident, Agents and policy as the API server has them."""
+    """Verify an Incident against the cluster's Agents and policy."""
     _, incident = await desk.incident(name)
     try:
         agents = await desk.agents()
     except Forbidden as error:
         raise CommandError(desk.tried, str(error), TO_VERIFY, ExitCode.FORBIDDEN) from None
-    policy, unread = await _policy(desk, incident)
-    return _report(desk.out, incident, agents, policy, output, unread=unread)
+    policy, unread = await _fetch_consensus_policy(desk, incident)
+    return _audit_and_print(desk.out, incident, agents, policy, output, unread=unread)
 
 
 def verify_files(
@@ -47,33 +47,37 @@ def verify_files(
     output: Output,
     program: str,
 ) -> ExitCode:
-    """Nothing but files: no cluster is asked. Of several Incidents without ``name``: a line for each."""
+    """Verify exported Incidents offline. Without ``name``, verify all in the file."""
     tried = f"read {incident_file}"
     try:
-        found = _incidents(read_objects(incident_file), incident_file, name, namespace)
+        incidents = _select_incidents(read_objects(incident_file), incident_file, name, namespace)
         tried = f"read {keys_file}"
         agents = [read_as(Agent, item, tried) for item in read_objects(keys_file) if item.get("kind") == "Agent"]
         if not agents:
             raise CommandError(
-                tried, "there is no Agent in it", "export them: `kubectl get agents -o yaml > agents.yaml`"
+                tried, "the file contains no Agent", "export them: `kubectl get agents -o yaml > agents.yaml`"
             )
         policies: Sequence[Object] | None = None
         if policy_file is not None:
             tried = f"read {policy_file}"
             policies = read_objects(policy_file)
-        note = "" if policies is not None else "judged by the default quorum; --policy gives the policy's rules"
-        if len(found) > 1:
-            return verify_all(console(), found, agents, lambda i: _policy_of(i, policies, policy_file), note, output)
-        incident = read_as(Incident, found[0], f"read {incident_file}")
+        note = (
+            "" if policies is not None else "checked against the default quorum; pass --policy to use a policy's rules"
+        )
+        if len(incidents) > 1:
+            return verify_all(
+                console(), incidents, agents, lambda i: _find_exported_policy(i, policies, policy_file), note, output
+            )
+        incident = read_as(Incident, incidents[0], f"read {incident_file}")
         policy = None
         if policies is not None and policy_file is not None:
-            policy = _one_policy(policies, policy_file, incident.status.policy)
+            policy = _merge_exported_policies(policies, policy_file, incident.status.policy)
     except IncidentCommanderError as error:
         return fail(error, tried, program)
-    return _report(console(), incident, agents, policy, output, note=note)
+    return _audit_and_print(console(), incident, agents, policy, output, note=note)
 
 
-def _report(
+def _audit_and_print(
     out: Console,
     incident: Incident,
     agents: Sequence[Agent],
@@ -83,30 +87,40 @@ def _report(
     note: str = "",
     unread: str = "",
 ) -> ExitCode:
-    """``note`` says what was left out on purpose; ``unread`` what could not be had, so that nothing is proven."""
+    """Audit the Incident and print the result.
+
+    ``note`` describes a check skipped on purpose. ``unread`` describes missing data, which fails verification.
+    """
     if nothing_decided(incident):
         return undecided(out, [incident.key], output)
     findings = audit(incident, agents, policy)
-    false = any(finding.holds is False for finding in findings)
+    has_failure = any(finding.holds is False for finding in findings)
     if unread:
-        findings = [*findings, Finding("the quorum is what the policy demands", None, unread)]
-    good = all(finding.holds for finding in findings)
+        findings = [*findings, Finding("the quorum satisfies the policy", None, unread)]
+    verified = all(finding.holds for finding in findings)
     if output is not Output.TABLE:
         checks = [{"claim": f.claim, "holds": f.holds, "detail": f.detail} for f in findings]
-        report = {"incident": incident.key, "verified": good, "checks": checks, "notCovered": "; ".join(NOT_COVERED)}
+        report = {
+            "incident": incident.key,
+            "verified": verified,
+            "checks": checks,
+            "notCovered": "; ".join(NOT_COVERED),
+        }
         print_data(out, report, output)
-        return ExitCode.DONE if good else ExitCode.NO
-    doubt = ("NOT VERIFIED", "bold red") if false or not unread else ("NOT FULLY VERIFIED", "bold yellow")
-    out.print(Text.assemble(styled(incident.key, "bold"), "  ", ("VERIFIED", "bold green") if good else doubt))
+        return ExitCode.DONE if verified else ExitCode.NO
+    failure_label = ("NOT VERIFIED", "bold red") if has_failure or not unread else ("NOT FULLY VERIFIED", "bold yellow")
+    out.print(
+        Text.assemble(styled(incident.key, "bold"), "  ", ("VERIFIED", "bold green") if verified else failure_label)
+    )
     if note or unread:
         out.print(Text.assemble(("note: ", "bold"), styled(note or unread)))
     for finding in findings:
-        out.print(_line(finding))
+        out.print(_render_finding(finding))
     out.print(not_covered())
-    return ExitCode.DONE if good else ExitCode.NO
+    return ExitCode.DONE if verified else ExitCode.NO
 
 
-def _line(finding: Finding) -> Group:
+def _render_finding(finding: Finding) -> Group:
     if finding.holds is None:
         return Group(Text.assemble(("· ", "dim"), styled(f"not checked: {finding.claim}", "dim")))
     mark = ("✓ ", "green") if finding.holds else ("✗ ", "bold red")
@@ -117,61 +131,65 @@ def _line(finding: Finding) -> Group:
     return Group(head, Padding(detail, (0, 0, 0, 2), expand=False))
 
 
-async def _policy(desk: Desk, incident: Incident) -> tuple[ConsensusPolicy | None, str]:
-    """What the policies demand that rule the Incident together, or why that cannot be told."""
-    found = []
+async def _fetch_consensus_policy(desk: Desk, incident: Incident) -> tuple[ConsensusPolicy | None, str]:
+    """Return the strictest consensus rules of the Incident's policies, or the reason why they are unreadable."""
+    policies = []
     for name in names_of(incident.status.policy):
         desk.trying(f"read RemediationPolicy {name}")
         try:
-            found.append(_read_policy(await desk.cluster.get(kinds.REMEDIATION_POLICY, None, name), desk.tried))
+            policies.append(_read_policy(await desk.cluster.get(kinds.REMEDIATION_POLICY, None, name), desk.tried))
         except (NotFound, Forbidden) as error:
             return None, f"policy {name} cannot be read ({error}): only the default quorum was checked"
-    return strictest_consensus(found) if found else None, ""
+    return strictest_consensus(policies) if policies else None, ""
 
 
-def _incidents(documents: Sequence[Object], path: Path, name: str | None, namespace: str | None) -> list[Object]:
-    """At least one; exactly one when it is named (``NAME`` or ``NAMESPACE/NAME``)."""
-    found = [d for d in documents if d.get("kind") == "Incident"]
-    wanted = name
+def _select_incidents(documents: Sequence[Object], path: Path, name: str | None, namespace: str | None) -> list[Object]:
+    """Return the matching Incidents: at least one, and exactly one if ``name`` (NAME or NAMESPACE/NAME) is set."""
+    incidents = [d for d in documents if d.get("kind") == "Incident"]
+    bare_name = name
     if name is not None and "/" in name:
-        namespace, _, wanted = name.partition("/")
-    for field, value in (("name", wanted), ("namespace", namespace)):
+        namespace, _, bare_name = name.partition("/")
+    for field, value in (("name", bare_name), ("namespace", namespace)):
         if value is not None:
-            found = [d for d in found if (d.get("metadata") or {}).get(field) == value]
-    if not found or (name is not None and len(found) > 1):
-        what = f"{len(found)} Incidents" + (f" named {name}" if name else "")
+            incidents = [d for d in incidents if (d.get("metadata") or {}).get(field) == value]
+    if not incidents or (name is not None and len(incidents) > 1):
+        problem = f"the file contains {len(incidents)} Incidents" + (f" named {name}" if name else "")
         raise CommandError(
             f"find the Incident in {path}",
-            what + (f" in namespace {namespace}" if namespace else ""),
-            "say which: NAMESPACE/NAME, or -n NAMESPACE"
-            if found
+            problem + (f" in namespace {namespace}" if namespace else ""),
+            "specify NAMESPACE/NAME, or -n NAMESPACE"
+            if incidents
             else "export one: `kubectl get incident NAME -n NAMESPACE -o yaml > incident.yaml`, "
-            "or name one of the file's",
+            "or specify an Incident from the file",
         )
-    return found
+    return incidents
 
 
-def _policy_of(incident: Incident, documents: Sequence[Object] | None, path: Path | None) -> ConsensusPolicy | None:
+def _find_exported_policy(
+    incident: Incident, documents: Sequence[Object] | None, path: Path | None
+) -> ConsensusPolicy | None:
     name = incident.status.policy
-    return _one_policy(documents, path, name) if documents is not None and path is not None and name else None
+    return (
+        _merge_exported_policies(documents, path, name) if documents is not None and path is not None and name else None
+    )
 
 
-def _one_policy(documents: Sequence[Object], path: Path, effective: str) -> ConsensusPolicy:
-    found = []
+def _merge_exported_policies(documents: Sequence[Object], path: Path, effective: str) -> ConsensusPolicy:
+    policies = []
     for name in names_of(effective) or [effective]:
-        named = [
+        matching = [
             document
             for document in documents
             if document.get("kind") == "RemediationPolicy" and (document.get("metadata") or {}).get("name") == name
         ]
-        if len(named) != 1:
+        if len(matching) != 1:
             raise CommandError(
                 f"find RemediationPolicy {name!r} in {path}",
-                f"{len(named)} of that name",
+                f"the file contains {len(matching)} policies with that name",
                 f"export it: `kubectl get remediationpolicy {name} -o yaml > policy.yaml`",
             )
-        found.append(_read_policy(named[0], f"read {path}"))
-    return strictest_consensus(found)
+        policies.append(_read_policy(matching[0], f"read {path}"))
+    return strictest_consensus(policies)
 
 
 def _read_policy(stored: Object, tried: str) -> RemediationPolicy:

@@ -1,4 +1,4 @@
-"""verify of an exported history: a line for each Incident, the verdict first, and a count."""
+"""Verify several exported Incidents, with a summary and one line each."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class _Verdict:
-    """``false``: the first claim that is not so; empty when all hold."""
+    """The result for one Incident. ``false`` is the first failed check, or empty if all passed."""
 
     incident: str
     false: str
@@ -39,12 +39,12 @@ def verify_all(
     note: str,
     output: Output,
 ) -> ExitCode:
-    """Judge each that was certified or acted on; the others decided nothing, and are counted.
+    """Verify each certified or executed Incident, and count the undecided ones.
 
-    Raises CommandError when a policy is not to be had.
+    Raises ``CommandError`` if a policy is missing.
     """
     verdicts: list[_Verdict] = []
-    open_: list[str] = []
+    undecided_keys: list[str] = []
     for item in stored:
         try:
             incident = read_as(Incident, item, "read it")
@@ -53,47 +53,58 @@ def verify_all(
             verdicts.append(_Verdict(key, f"not readable: {error.found}"))
             continue
         if nothing_decided(incident):
-            open_.append(incident.key)
+            undecided_keys.append(incident.key)
             continue
         findings = audit(incident, agents, policy_of(incident))
-        false = next((f for f in findings if not f.holds), None)
-        verdicts.append(_Verdict(incident.key, f"{false.claim}: {false.detail}" if false else ""))
+        failure = next((f for f in findings if not f.holds), None)
+        verdicts.append(_Verdict(incident.key, f"{failure.claim}: {failure.detail}" if failure else ""))
     if not verdicts:
-        return undecided(out, open_, output)
+        return undecided(out, undecided_keys, output)
     failed = sum(bool(v.false) for v in verdicts)
     if output is not Output.TABLE:
-        each: list[Any] = [{"incident": v.incident, "verified": not v.false, "firstFalse": v.false} for v in verdicts]
+        results: list[Any] = [
+            {"incident": v.incident, "verified": not v.false, "firstFalse": v.false} for v in verdicts
+        ]
         print_data(
             out,
-            {"verified": not failed, "incidents": each, "undecided": open_, "notCovered": "; ".join(NOT_COVERED)},
+            {
+                "verified": not failed,
+                "incidents": results,
+                "undecided": undecided_keys,
+                "notCovered": "; ".join(NOT_COVERED),
+            },
             output,
         )
         return ExitCode.NO if failed else ExitCode.DONE
     count = f"{len(verdicts) - failed} of {len(verdicts)} verified"
     head = ("VERIFIED", "bold green") if not failed else ("NOT VERIFIED", "bold red")
-    out.print(Text.assemble(head, f"  {count}" + (f"; in {len(open_)} more nothing was decided" if open_ else "")))
+    out.print(
+        Text.assemble(
+            head, f"  {count}" + (f"; {len(undecided_keys)} more without a decision" if undecided_keys else "")
+        )
+    )
     if note:
         out.print(Text.assemble(("note: ", "bold"), note))
     for verdict in verdicts:
         mark = ("✗ NOT VERIFIED  ", "bold red") if verdict.false else ("✓ VERIFIED  ", "green")
-        why = f"  {verdict.false}" if verdict.false else ""
-        out.print(Text.assemble(mark, styled(verdict.incident, "bold"), styled(why)), soft_wrap=True)
+        detail = f"  {verdict.false}" if verdict.false else ""
+        out.print(Text.assemble(mark, styled(verdict.incident, "bold"), styled(detail)), soft_wrap=True)
     out.print(not_covered())
     return ExitCode.NO if failed else ExitCode.DONE
 
 
 def not_covered() -> Group:
-    """What a verdict says nothing about, line by line."""
+    """Render the list of things that verification does not cover."""
     lines = (Padding(Text(f"· {line}"), (0, 0, 0, 2), expand=False) for line in NOT_COVERED)
-    return Group(Text("not covered, since no vote signs it:", "bold"), *lines)
+    return Group(Text("not covered by the signatures:", "bold"), *lines)
 
 
 def undecided(out: Console, keys: Sequence[str], output: Output) -> ExitCode:
-    """Say that there is nothing to verify: neither a success nor a failure."""
+    """Report that there is no decision to verify, which is neither a success nor a failure."""
     if output is not Output.TABLE:
         print_data(out, {"verified": None, "incidents": [], "undecided": list(keys)}, output)
         return ExitCode.UNDECIDED
     what = keys[0] if len(keys) == 1 else f"{len(keys)} Incidents"
     out.print(Text.assemble(styled(what, "bold"), "  ", ("NOTHING DECIDED YET", "bold yellow")))
-    out.print("No plan was certified and none was carried out, so there is nothing to verify, and nothing is wrong.")
+    out.print("No plan was certified or applied, so there is nothing to verify. This is not an error.")
     return ExitCode.UNDECIDED

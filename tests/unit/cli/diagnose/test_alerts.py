@@ -25,7 +25,7 @@ def storm(tmp_path: Path) -> Path:
 @pytest.mark.parametrize(("form", "mark"), [("wide", "  "), ("markdown", "- 2026-03-03 ")])
 def test_they_are_grouped_by_severity_then_nearness_to_the_cause(storm: Path, form: str, mark: str) -> None:
     shown = run("bundle", str(storm), "-o", form, width=200).stdout.replace("\\", "")
-    first = shown[shown.index("Alerts, and since when") :].splitlines()
+    first = shown[shown.index("Alerts and start times") :].splitlines()
     lines = [line for line in first[1:] if line][:3]
     assert lines == [
         f"{mark}11:30:00Z critical: Errors, Deployment/{NS}/web (30 alerts)",

@@ -93,8 +93,10 @@ class TestABundle:
         assert done.exit_code == 0
         lines = done.stdout.splitlines()
         assert re.match(r"Cause: Crash\w+ in Deployment/shop/web", lines[0])
-        headings = [line.split(",")[0] for line in lines if re.match(r"(Evidence|Ruled out|Could not|Not seen)", line)]
-        assert headings == ["Evidence", "Ruled out", "Could not be examined", "Not seen"]
+        headings = [
+            line.split(",")[0] for line in lines if re.match(r"(Evidence|Ruled out|Not checked|Missing evidence)", line)
+        ]
+        assert headings == ["Evidence", "Ruled out", "Not checked", "Missing evidence"]
         assert "panic: no rate" in done.stdout
         assert max(map(len, lines)) <= 80
 
@@ -122,7 +124,7 @@ class TestABundle:
 
     def test_wide_tells_what_each_question_was_looked_at_in(self, broken: Path) -> None:
         short, wide = (run("bundle", str(broken), "-o", form).stdout for form in ("text", "wide"))
-        question = "The kernel throttles a container at its CPU limit (not read: metrics)"
+        question = "The kernel throttles a container at its CPU limit (missing: metrics)"
         assert question in " ".join(wide.split())
         assert "throttles" not in short
 
@@ -177,7 +179,7 @@ class TestABundle:
         done = run("bundle", str(broken), width=200)
         assert (done.exit_code, done.stdout) == (4, "")
         assert "Permission denied" in done.stderr
-        assert "make it readable" in done.stderr
+        assert "check the file permissions" in done.stderr
 
     def test_what_was_not_seen_is_named_in_full_when_wide(self, broken: Path) -> None:
         short, wide = (" ".join(run("bundle", str(broken), "-o", form).stdout.split()) for form in ("text", "wide"))
@@ -185,11 +187,11 @@ class TestABundle:
         assert "volumeattachments.storage.k8s.io" in wide
 
     def test_what_was_not_read_is_named_only_where_it_could_change_the_answer(self, tmp_path: Path) -> None:
-        missing = "Not read, and could change the answer: "
+        missing = "Missing evidence that could change the result: "
         files = {"objects/events.json": listed([])}
         for sick, expected in ((SICK, True), (pod(RS, "abcde", waiting("InvalidImageName", "bad", "web")), False)):
             shown = run("bundle", str(bundle(tmp_path / sick["metadata"]["uid"], WEB, RS, sick, node(), files=files)))
-            assert (missing in shown.stdout) is expected, shown.stdout
+            assert (missing in " ".join(shown.stdout.split())) is expected, shown.stdout
 
     def test_a_folder_that_is_no_bundle_is_an_error_that_helps(self, tmp_path: Path) -> None:
         done = run("bundle", str(tmp_path / "nowhere"))
@@ -203,7 +205,7 @@ class TestABundle:
         for more in ((), ("deploy/web",)):
             done = run(str(broken), *more, width=400)
             assert done.exit_code == 2
-            assert f"write: diagnose bundle {' '.join((str(broken), *more))}" in done.stderr
+            assert f"use: diagnose bundle {' '.join((str(broken), *more))}" in done.stderr
 
     def test_a_long_message_of_an_event_shows_that_it_goes_on(self, tmp_path: Path) -> None:
         told = event(SICK, "Failed", f"no {'x' * 300} end")
@@ -214,7 +216,7 @@ class TestABundle:
         done = run("bundle", str(bundle(tmp_path, service("web", {"app": "web"}))))
         assert done.exit_code == 1
         assert done.stdout.startswith("Inconclusive: ")
-        assert "- not read: pods, " in done.stdout
+        assert "- missing evidence: pods, " in done.stdout
         assert len(done.stdout.splitlines()) <= 20
 
 
@@ -261,8 +263,8 @@ class TestTheVerdict:
         assert [one["cause"] for one in told["suspicions"]] == ["ScaledToZero"]
         assert "Unknown" not in told["headline"]
         assert "the other hypotheses have low confidence" in told["headline"]
-        assert "Perhaps: ScaledToZero" in run("bundle", root).stdout
-        for form, heading in (("wide", "Suspicions"), ("markdown", "### Suspicions")):
+        assert "Possible cause: ScaledToZero" in run("bundle", root).stdout
+        for form, heading in (("wide", "Possible causes"), ("markdown", "### Possible causes")):
             shown = run("bundle", root, "-o", form).stdout
             assert re.search(rf"^{heading}$", shown, re.MULTILINE)
             assert "Less likely" not in shown
@@ -312,7 +314,7 @@ class TestASlipOfTheKeyboard:
         for arguments in ((), ("deploy/web",)):
             done = run("bundle", str(broken), *arguments, "-n", "nope", width=200)
             assert (done.exit_code, done.stdout) == (3, "")
-            assert f"the bundle holds nothing of namespace nope; it has {NS}" in done.stderr
+            assert f"the bundle has no data for namespace nope; it has {NS}" in done.stderr
 
     def test_an_object_that_nothing_speaks_of_is_not_found_and_near_ones_are_named(self, broken: Path) -> None:
         done = run("bundle", str(broken), "deploy/wbe", "-n", NS, width=200)
@@ -368,7 +370,7 @@ class TestASlipOfTheKeyboard:
     def test_a_second_target_is_refused_by_name(self, broken: Path) -> None:
         done = run("bundle", str(broken), "deploy/web", "deploy/api", width=200)
         assert done.exit_code == 2
-        assert "one target at a time" in done.stderr
+        assert "expected one target" in done.stderr
 
 
 class TestHostileText:
@@ -487,7 +489,7 @@ class TestALiveNamespace:
 class TestTheRest:
     def test_what_changed_stands_between_the_evidence_and_the_rest(self, broken: Path) -> None:
         shown = run("bundle", str(broken), "-o", "wide").stdout
-        places = [shown.index(title) for title in ("Evidence", "What changed (=) and what was seen (!)", "Ruled out")]
+        places = [shown.index(title) for title in ("Evidence", "Changes (=) and symptoms (!)", "Ruled out")]
         assert places == sorted(places)
         assert json.loads(run("bundle", str(broken), "-o", "json").stdout)["timeline"]
 

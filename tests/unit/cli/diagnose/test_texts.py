@@ -53,7 +53,7 @@ def test_too_much_is_refused_before_it_is_read(monkeypatch: pytest.MonkeyPatch) 
     monkeypatch.setattr(texts, "MAX_BYTES", 1024 * 1024)
     result = run("-", pasted="x" * (1024 * 1024 + 1))
     assert result.exit_code == 3
-    assert "more than 1 MiB" in result.stderr
+    assert "exceeds 1 MiB" in result.stderr
 
 
 def test_what_is_no_output_of_anything_is_refused_with_what_to_paste() -> None:

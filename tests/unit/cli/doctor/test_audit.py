@@ -42,9 +42,9 @@ async def said(stage: Stage, minutes: int = 0) -> Finding:
     ("minutes", "delivered", "verdict", "words"),
     [
         (60, True, Verdict.OK, "shelf has every"),
-        (60, False, Verdict.WARN, "shelf lacks 1 Incidents that ended"),
+        (60, False, Verdict.WARN, "shelf is missing 1 finished Incidents"),
         (5, True, Verdict.OK, "shelf has every"),
-        (5, False, Verdict.SKIPPED, "too early to tell"),
+        (5, False, Verdict.SKIPPED, "is recorded yet"),
     ],
 )
 async def test_what_a_sink_lacks_for_long_is_told(minutes: int, delivered: bool, verdict: Verdict, words: str) -> None:
@@ -70,7 +70,7 @@ async def test_a_sink_that_fails_is_told_at_once_with_the_reason(worked_before: 
     finding = await said(stage)
     assert finding.verdict is Verdict.WARN
     assert "S3 does not answer" in finding.message
-    assert "lacks 1 Incidents that ended" in finding.message
+    assert "is missing 1 finished Incidents" in finding.message
     await stage.deliver("web")
     assert (await said(stage)).verdict is Verdict.OK, "it has taken all since then"
 

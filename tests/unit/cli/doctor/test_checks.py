@@ -166,7 +166,7 @@ class TestTheCluster:
         facts = replace(facts, rights={**facts.rights, left: True})
         finding = the("Setup hook", examine(facts))
         assert finding.verdict is Verdict.FAIL
-        assert "may create secrets" in finding.message
+        assert "can still create secrets" in finding.message
         assert "helm uninstall" in finding.advice
 
     def test_without_such_rights_nothing_is_said(self) -> None:
@@ -176,7 +176,7 @@ class TestTheCluster:
     def test_before_an_installation_only_what_it_needs_is_asked(self) -> None:
         facts = installation(offered={"pods/resize": True}, rights=dict.fromkeys(needs.installing(NAMESPACE), True))
         checks = {f.check: f.verdict for f in cluster_checks.rights_to_install(facts)}
-        assert checks == {"Your rights": Verdict.OK}
+        assert checks == {"Your permissions": Verdict.OK}
         assert not facts.installed
 
 
@@ -191,7 +191,7 @@ class TestOnlyTheCrds:
     def test_are_told_in_one_line_with_what_to_do(self) -> None:
         findings = examine(self.facts())
         finding = the("Installation", findings)
-        assert finding.message.startswith("the CRDs are there, the chart is not")
+        assert finding.message.startswith("the CRDs are installed but the chart is not")
         assert "helm install incident-commander" in finding.advice
         assert f"-n {NAMESPACE}" in finding.advice
         assert healthy(findings)
@@ -199,7 +199,7 @@ class TestOnlyTheCrds:
     def test_nothing_is_said_of_what_only_an_installation_has(self) -> None:
         findings = examine(self.facts())
         assert not {f.check for f in findings} & {"Heartbeats", "Quorum", "RBAC", "Admission", "Gateway", "Breaker"}
-        assert the("Your rights", findings).verdict is Verdict.OK
+        assert the("Your permissions", findings).verdict is Verdict.OK
         assert the("Resources", findings).verdict is Verdict.OK
 
     def test_the_policy_of_a_hook_that_failed_is_no_installation(self) -> None:
@@ -218,7 +218,7 @@ class TestOnlyTheCrds:
 def test_a_namespace_that_is_not_the_operators_is_told_as_such() -> None:
     finding = the("Installation", examine(installation(objects={kinds.LEASE: []})))
     assert finding.verdict is Verdict.FAIL
-    assert f"nothing of it has ever run in namespace {NAMESPACE}" in finding.message
+    assert f"has never run in namespace {NAMESPACE}" in finding.message
     assert "-n NAMESPACE" in finding.advice
     assert not [f for f in examine(installation()) if f.check == "Installation"]
 
@@ -239,7 +239,7 @@ class TestSystemNamespaces:
     def test_a_policy_that_names_one_which_the_chart_does_not_open_is_told(self) -> None:
         (finding,) = self.told(self.policy("Auto", "shop", "kube-system"))
         assert finding.verdict is Verdict.WARN
-        assert "policy system names kube-system, where the executor is refused" in finding.message
+        assert "policy system names kube-system, where admission denies the executor" in finding.message
         assert "--set 'executor.systemNamespaces={kube-system}'" in finding.advice
 
     def test_one_that_the_chart_opens_is_fine(self) -> None:
@@ -252,7 +252,7 @@ class TestSystemNamespaces:
 class TestTheKeysThatAgentsSignWith:
     def test_are_fine_when_each_is_listed_and_counts(self) -> None:
         finding = the("Keys", install_checks.signing(installation(objects={kinds.LEASE: agent_leases()})))
-        assert (finding.verdict, finding.message) == (Verdict.OK, "6 agents sign with a key that counts")
+        assert (finding.verdict, finding.message) == (Verdict.OK, "6 agents sign with a valid key")
 
     def test_one_that_its_agent_does_not_list_is_a_failure_that_names_the_agent(self) -> None:
         leases = agent_leases()
@@ -279,7 +279,7 @@ class TestTheKeysThatAgentsSignWith:
             one["metadata"]["annotations"][ANNOTATION_KEY_ID] = "ab" * 32
         finding = the("Quorum", install_checks.agents(installation(objects={kinds.LEASE: leases})))
         assert finding.verdict is verdict
-        assert f"4 of 6 agents decide, and {6 - useless} can" in finding.message
+        assert f"4 of 6 agents, and {6 - useless} can" in finding.message
         assert all(agent.metadata.name in finding.message for agent in Council(6).agents[:useless])
 
     def test_a_quarantined_agent_is_not_counted_into_the_quorum(self) -> None:
@@ -289,7 +289,7 @@ class TestTheKeysThatAgentsSignWith:
         }
         finding = the("Quorum", install_checks.agents(installation(objects={kinds.AGENT: agents})))
         assert finding.verdict is Verdict.WARN
-        assert "4 of 6 agents decide, and 5 can" in finding.message
+        assert "4 of 6 agents, and 5 can" in finding.message
 
     def test_one_that_is_not_told_is_not_taken_for_good(self) -> None:
         leases = agent_leases()
@@ -302,7 +302,7 @@ class TestTheKeysThatAgentsSignWith:
         silent = lease("agent-x", silent_for=600)
         leases[0]["spec"] = silent["spec"]
         finding = the("Keys", install_checks.signing(installation(objects={kinds.LEASE: leases})))
-        assert finding.message == "5 agents sign with a key that counts"
+        assert finding.message == "5 agents sign with a valid key"
 
 
 class TestTheInstallation:
@@ -363,13 +363,13 @@ class TestAlertmanager:
         facts = installation(alertmanager=why, alertmanager_found=found)
         finding = the("Alertmanager", monitoring_checks.alertmanager(facts))
         assert finding.verdict is Verdict.UNKNOWN
-        assert f"Tried: {found}; found: {why.why}" in finding.message
+        assert f"({found}): {why.why}" in finding.message
         assert "--alertmanager-url http://NAME.NAMESPACE.svc:9093" in finding.advice
         assert "port-forward" in finding.advice
 
     def test_that_nothing_names_is_told_with_where_it_was_looked_for(self) -> None:
         finding = the("Alertmanager", monitoring_checks.alertmanager(installation(alertmanager=None)))
-        assert "http://prometheus:9090 sends its alerts to none" in finding.message
+        assert "http://prometheus:9090 has no active Alertmanager" in finding.message
         nowhere = installation(alertmanager=None, prometheus=None)
         assert "no Prometheus" in the("Alertmanager", monitoring_checks.alertmanager(nowhere)).message
 
@@ -518,7 +518,7 @@ class TestTheReport:
         short, wide = (self.printed(installation(), wide=wide) for wide in (False, True))
         assert len(short.splitlines()) <= 6
         assert "Clock" in short
-        assert "Clock: this machine and the API server agree" in wide
+        assert "Clock: this machine and the API server are in sync" in wide
 
     def test_keeps_to_80_columns_and_escapes_what_others_wrote(self) -> None:
         text = self.printed(installation(user=HOSTILE, breaker={"state": "Tripped", "reason": HOSTILE}))

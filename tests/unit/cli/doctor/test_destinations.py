@@ -64,7 +64,7 @@ def test_policies_that_tell_nobody_are_named() -> None:
     assert told_of([]) == told_of([everybody]) == ""
     assert "unknown destination chat" in told_of([everybody], ())
     ended = {"match": {"namespaces": ["shop"]}, "notify": [{"destination": "chat", "events": ["Opened"]}]}
-    assert told_of([ended]) == "nobody is told within an hour of what is Critical in shop"
+    assert told_of([ended]) == "no destination is notified within an hour of a Critical Incident in shop"
     night = [{"from": "22:00", "to": "07:00", "severities": []}]
-    assert told_of([everybody | {"quietHours": night}]).endswith("Critical in shop, bank")
-    assert "cannot be understood" in told_of([{"notify": "everybody"}])
+    assert told_of([everybody | {"quietHours": night}]).endswith("Critical Incident in shop, bank")
+    assert "is invalid" in told_of([{"notify": "everybody"}])

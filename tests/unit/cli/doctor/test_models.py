@@ -87,13 +87,13 @@ async def said(
 @pytest.mark.parametrize(
     ("life", "agreed", "verdict", "words"),
     [
-        ({"status": "ACTIVE"}, "AVAILABLE", Verdict.OK, "may be used"),
+        ({"status": "ACTIVE"}, "AVAILABLE", Verdict.OK, ": available"),
         ({"status": "LEGACY", "endOfLifeTime": "2027-04-08T00:00:00Z"}, "AVAILABLE", Verdict.WARN, "until 2027-04-08"),
         (
             {"status": "LEGACY", "endOfLifeTime": "2026-07-30T00:00:00Z"},
             "AVAILABLE",
             Verdict.FAIL,
-            "ended on 2026-07-30",
+            "end of life on 2026-07-30",
         ),
         ({"status": "ACTIVE"}, "NOT_AVAILABLE", Verdict.FAIL, "agreement has not been accepted"),
     ],
@@ -123,7 +123,7 @@ async def test_a_refusal_says_what_is_missing(tmp_path: Path, monkeypatch: pytes
         file = product.options(tmp_path, product.key)["credentialsFile"]
         wrong = {"type": "bedrock", "region": "eu-central-1", "model": "Nova Lite", "credentialsFile": file}
         found = (await said({"nova": wrong}))["nova"]
-        assert (found.verdict, "no such model" in found.message) == (Verdict.FAIL, True)
+        assert (found.verdict, "model not found" in found.message) == (Verdict.FAIL, True)
         wrong = {**wrong, "profile": "somebody"}
         assert "profile is not in" in (await said({"nova": wrong}))["nova"].message
 
@@ -160,7 +160,7 @@ async def test_a_server_of_ones_own_is_asked_for_its_list() -> None:
         "page": Verdict.WARN,
         "away": Verdict.SKIPPED,
     }
-    assert "it has qwen3:8b" in found["other"].message
+    assert "available: qwen3:8b" in found["other"].message
     assert [*language_models(Facts(NOW, NAMESPACE, "ann", language_models=found))] == [*found.values()]
 
 

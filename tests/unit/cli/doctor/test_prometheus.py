@@ -27,9 +27,9 @@ class TestOneThatCannotBeAskedFromHere:
     @pytest.mark.parametrize(
         ("queries", "verdict", "said"),
         [
-            (Queries(90, 10), Verdict.SKIPPED, "answered 90 of 100 queries of the operator"),
-            (Queries(0, 10), Verdict.FAIL, "answered none of 10 queries of the operator"),
-            (Queries(0, 0), Verdict.UNKNOWN, "whether the operator can is not known yet"),
+            (Queries(90, 10), Verdict.SKIPPED, "90 of the operator's 100 queries succeeded"),
+            (Queries(0, 10), Verdict.FAIL, "all 10 of the operator's queries"),
+            (Queries(0, 0), Verdict.UNKNOWN, "no query results from the operator yet"),
             (Unread("403"), Verdict.UNKNOWN, "connection refused"),
             (None, Verdict.UNKNOWN, "connection refused"),
         ],
