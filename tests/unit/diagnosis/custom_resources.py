@@ -842,7 +842,7 @@ TROUBLES += [
         ],
         "MachineConfigPool/shop/worker",
         "unexpected on-disk state",
-        "Somebody changed a file on the node",
+        "machine-config-daemon-force",
         alert={"name": "machine-config"},
     ),
     Situation(

@@ -40,7 +40,7 @@ def test_who_is_not_ready_and_says_why_is_told_what_helps() -> None:
     told = first("INFO booted", _PENDING, "INFO GET /healthz", ready=False)
     assert told.cause is Cause.APPLICATION_ERROR
     assert "Migrations are pending" in told.summary
-    assert "Run the migration" in told.facts["remedy"]
+    assert "Run this release's migrations" in told.facts["remedy"]
 
 
 def test_it_is_not_believed_of_who_is_well_or_says_it_calmly() -> None:

@@ -42,7 +42,7 @@ def test_a_single_refusal_that_ends_a_program_is_traced_to_a_search_domain() -> 
         "first looked up as api.stripe.com.lab.acme.net"
         in made.diagnose(notes=[resolver]).hypotheses[0].facts["remedy"]
     )
-    assert "If the server is not yours" in made.diagnose().hypotheses[0].facts["remedy"]
+    assert "search domains" in made.diagnose().hypotheses[0].facts["remedy"]
 
 
 @pytest.mark.parametrize(

@@ -88,7 +88,7 @@ def test_a_finding_that_only_says_where_gets_the_advice_for_what_it_cites() -> N
     words = "server returned HTTP status 429: maximum active stream limit exceeded when trying to create stream"
     cited = Citation(kind=CitationKind.LOG, ref="shop/alloy-1/alloy", path="line 7", value=words)
     found = Finding(Cause.DEPENDENCY_SLOW, None, 60, "loki limits its callers", (cited,), {"reason": "RateLimited"})
-    assert "take it out of the labels" in completed(Case(evidence(None), None, NOW), found).facts["remedy"]
+    assert "Remove the label" in completed(Case(evidence(None), None, NOW), found).facts["remedy"]
 
 
 def test_a_probe_that_found_the_container_ended_says_nothing_of_why() -> None:

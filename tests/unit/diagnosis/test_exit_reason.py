@@ -60,7 +60,7 @@ def test_who_said_why_he_ends_is_not_explained_by_whom_he_could_not_reach(line: 
 def test_a_rollout_is_not_blamed_for_what_going_back_does_not_mend(line: str, cause: Cause) -> None:
     found = crashing(line, rollout=True)
     assert found.hypotheses[0].cause is cause, told(found)
-    assert ("rollback" in found.hypotheses[0].facts.get("avoid", "")) is (cause is not Cause.CRASH_AFTER_ROLLOUT)
+    assert ("rolling back" in found.hypotheses[0].facts.get("avoid", "")) is (cause is not Cause.CRASH_AFTER_ROLLOUT)
 
 
 def ended(text: str, code: int = 1) -> Hypothesis:
@@ -113,4 +113,4 @@ def test_what_a_program_says_counts_more_than_the_signal_that_ended_it() -> None
 
 def test_a_member_whose_address_another_had_keeps_its_volume() -> None:
     top = ended("RuntimeException: A node with address /10.0.3.7:7000 already exists, cancelling join.")
-    assert "emptying its volume" in top.facts["avoid"]
+    assert "wiping the volume" in top.facts["avoid"]

@@ -134,7 +134,7 @@ def test_what_a_failed_program_said_last_stands_in_the_summary_with_what_helps()
         words = log(failed, "error: Dirty database version 14. Fix and force version.", container="report")
         found = diagnose(evidence(top, of, failed, logs=[words]), incident("KubeJobFailed"), NOW).hypotheses[0]
         assert "Dirty database version 14" in found.summary
-        assert found.facts["remedy"].startswith("A migration stopped half-way")
+        assert found.facts["remedy"].startswith("A migration was only partly applied")
 
 
 def test_a_job_that_failed_for_good_is_sure_enough_to_be_cleared() -> None:

@@ -61,7 +61,7 @@ def test_no_name_and_no_phrase_stands_twice_and_each_phrase_can_be_looked_for() 
             "FailedAttachVolume",
             'AttachVolume.Attach failed for volume "pvc-1" : timed out waiting for external-attacher of ebs.csi.aws.com'
             " CSI driver to attach volume vol-0123",
-            "Nobody attaches volumes of ebs.csi.aws.com",
+            "No controller is attaching volumes for ebs.csi.aws.com",
         ),
         (
             "FailedCreatePodSandBox",
@@ -115,7 +115,7 @@ def test_what_any_program_may_say_is_no_word_of_a_product() -> None:
 
 def test_the_full_stop_of_a_message_is_no_part_of_what_it_names() -> None:
     said = "Unsupported Kafka.spec.kafka.version: 2.8.1. Supported versions are: [4.0.0]"
-    assert "Kafka 2.8.1:" in advice_about(said)["remedy"]
+    assert "Kafka 2.8.1. " in advice_about(said)["remedy"]
 
 
 def test_advice_about_one_program_is_not_given_to_any_that_says_the_same() -> None:
@@ -150,4 +150,4 @@ def test_an_address_that_a_certificate_lacks_belongs_among_its_addresses(said: s
 def test_a_rollback_is_not_warned_of_where_a_release_may_have_begun_to_listen_on_ipv6() -> None:
     found = first_of(ALL, "listen EAFNOSUPPORT :::3000")
     assert found is not None
-    assert "rollback" not in found.advice["avoid"]
+    assert "roll" not in found.advice["avoid"]

@@ -83,7 +83,7 @@ def test_a_single_workload_is_not_counted_as_many() -> None:
 
 def test_what_a_person_writes_is_not_said_to_be_missing_from_a_capture() -> None:
     gaps = pasted([("paste", f"Any idea what this is?\n{deployment(1)}".encode())], NOW).findings()
-    assert "neither an output of kubectl nor a log: Any idea what this is?" in gaps
+    assert "neither kubectl output nor a log: Any idea what this is?" in gaps
 
 
 @pytest.mark.parametrize(("failed", "ready", "blamed"), [(9, 10, False), (10, 9, True)])
@@ -263,7 +263,7 @@ def test_a_query_without_data_is_checked_before_that_is_accepted(kind: str) -> N
 
 
 def test_a_full_volume_of_an_operator_is_enlarged_in_its_resource() -> None:
-    assert "in its Cluster" in advice_about("Detected low-disk space condition")["remedy"]
+    assert "in the Cluster" in advice_about("Detected low-disk space condition")["remedy"]
 
 
 def test_a_rate_limit_does_not_suppose_that_an_earlier_certificate_exists() -> None:

@@ -102,8 +102,8 @@ def test_what_an_edit_broke_is_told_by_the_program() -> None:
     missing = "2026-03-03T11:58:01.000000001Z exec /scripts/start.sh: no such file or directory"
     top = crashing(missing, settings=(edited,), command=["/scripts/start.sh"])
     assert top.cause is Cause.CONFIGURATION_CHANGED
-    assert "Windows line ends" in top.summary
-    assert top.facts["remedy"].startswith("Fix ConfigMap scripts, or revert the change. See which interpreter")
+    assert "Windows line endings" in top.summary
+    assert top.facts["remedy"].startswith("Fix ConfigMap scripts, or revert the change. Check the interpreter")
 
 
 class TestDisks:

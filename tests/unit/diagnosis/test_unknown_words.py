@@ -57,7 +57,7 @@ def test_a_farewell_is_no_reason(complains: bool) -> None:
 
 def test_a_key_is_known_as_refused_by_the_code_that_an_api_answers_with():
     top = unwell(503, *["ERROR the provider says no: 401 invalid_api_key"] * 4).diagnose().hypotheses[0]
-    assert "put a valid one into the Secret" in top.facts["remedy"]
+    assert "Put a valid key" in top.facts["remedy"]
 
 
 def test_a_missing_column_is_not_called_a_missing_table():

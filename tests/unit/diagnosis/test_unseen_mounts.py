@@ -24,7 +24,7 @@ def test_who_keeps_data_is_first_told_to_expand_his_claim(pod: str, path: str) -
 def test_others_hear_of_the_node_first_and_of_a_claim_as_well(pod: str, path: str) -> None:
     said = remedy(pod, f"write {path}: no space left on device")
     assert said.startswith("Free space on the node")
-    assert "expand its claim" in said
+    assert "expand the PVC" in said
 
 
 @pytest.mark.parametrize(("path", "first"), [("/var/run/till", True), ("/srv/data/till", False)])

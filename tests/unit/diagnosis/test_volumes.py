@@ -226,7 +226,7 @@ def test_what_one_member_says_of_the_disk_of_another_is_about_that_ones_claim() 
 
 def test_the_advice_for_a_full_volume_is_that_of_the_program_which_says_what_it_does_about_it() -> None:
     db, objects, member = store()
-    known = next(one for one in ALL if "compactor, which needs room" in one.remedy)
+    known = next(one for one in ALL if "Expand the compactor's volume" in one.remedy)
     words = log(member, *[known.example] * 3, container="db")
     top = diagnose(evidence(db, *objects, logs=[words], metrics=usage(10)), incident(), NOW).hypotheses[0]
     assert (top.cause, top.facts["remedy"]) == (Cause.VOLUME_FULL, known.remedy)

@@ -82,13 +82,12 @@ FRAMES = (
 
 
 def known() -> Iterator[tuple[str, str]]:
-    """What the rules say of errors: what is wrong, and what people can do about it."""
+    """Yield each known error's explanation, alone and followed by its imperative remedy."""
     for file in Path(str(known_errors.__file__)).parent.glob("*.toml"):
         for entry in tomllib.loads(file.read_text(encoding="utf-8")).values():
-            advice = " ".join(entry[field] for field in ("explanation", "remedy") if field in entry)
-            wrong, colon, remedy = advice.replace("{it}", "web-1").partition(": ")
-            if colon and remedy.partition(" ")[0] in ("set", "give", "raise", "add", "restart", "delete", "mount"):
-                yield f"{wrong}.", f"{wrong}: {remedy}"
+            explanation, remedy = (entry.get(key, "").replace("{it}", "web-1") for key in ("explanation", "remedy"))
+            if explanation and remedy.split()[0] in ("Set", "Give", "Raise", "Add", "Restart", "Delete", "Mount"):
+                yield explanation, f"{explanation} {remedy}"
 
 
 @pytest.mark.parametrize("sentence", SAID)

@@ -39,7 +39,7 @@ def test_events_alone_tell_of_a_container_that_cannot_be_started() -> None:
     top = found(EVENTS % NOT_FOUND)
     assert (top.cause, str(top.object)) == (Cause.BAD_COMMAND, "Deployment/chat/bot")
     assert '"npm start": executable file not found' in top.summary
-    assert "each word by itself" in top.facts["remedy"]
+    assert "each argument separately" in top.facts["remedy"]
 
 
 def test_rows_without_their_heading_tell_the_same() -> None:
