@@ -227,6 +227,10 @@ def _alerted(case: Case) -> bool:
     return any(measure_of(alert.name) is Measure.MEMORY or "oom" in alert.name.lower() for alert in case.alerts)
 
 
+def _describe_limit(limit: Decimal | None) -> str:
+    return f"limit of {format_memory(limit)}" if limit is not None else "limit not known"
+
+
 def _finding(use: _Use, verdict: _Verdict, most: int) -> Finding:
     name = use.container.name
     changed = "resources" in use.workload.changed(name) and use.workload.recent_rollout
@@ -247,7 +251,7 @@ def _finding(use: _Use, verdict: _Verdict, most: int) -> Finding:
     }
     if verdict.cause is Cause.MEMORY_LEAK and verdict.shape is not None:
         facts["growthPerHour"] = format_memory(_whole_mib(Decimal(verdict.shape.per_hour)))
-    limit = f" of {format_memory(use.limit)}" if use.limit is not None else ""
+    limit = _describe_limit(use.limit)
     parts = use.workload.changed(name) if use.workload.recent_rollout else []
     tail = f"; the newest revision changed its {', '.join(parts)}" if parts else ""
     if added:
@@ -262,7 +266,7 @@ def _finding(use: _Use, verdict: _Verdict, most: int) -> Finding:
         [use.pod],
         name,
         confidence=verdict.confidence + (6 if changed and verdict.cause is Cause.MEMORY_LIMIT_TOO_LOW else 0),
-        summary=f"container {name} {verdict.words} (limit{limit or ' not known'}){tail}",
+        summary=f"container {name} {verdict.words} ({limit}){tail}",
         evidence=evidence,
         facts=facts,
     )
@@ -284,7 +288,8 @@ def _with_reason(case: Case, use: _Use, finding: Finding) -> Finding:
     facts = _facts(finding, fills, set_by)
     words = finding.summary
     if set_by is not None:
-        words = words.replace(f"limit of {facts['memoryLimit']}", f"limit of {facts['memoryLimit']}, {set_by.words}", 1)
+        limit = _describe_limit(use.limit)
+        words = words.replace(limit, f"{limit}, {set_by.words}", 1)
     if fills is not None:
         words = f"{words}; {fills.words}"
     cited = (*(fills.cited if fills is not None else ()), *(set_by.cited if set_by is not None else ()))

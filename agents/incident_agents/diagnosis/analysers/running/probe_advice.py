@@ -9,8 +9,14 @@ from incident_agents.diagnosis.analysers.running.probe_details import Failing, h
 from incident_agents.diagnosis.analysers.running.probe_redirects import REDIRECTED, TO_HTTPS
 from incident_commander.evidence import fields
 
-_LISTENED = re.compile(r"but the application listens on (\d+)$")
-_USED = re.compile(r"\(the container and its Service use ([\d, ]+)\)")
+# Parts of the probe summaries that select a correction.
+LISTENS_ON = "but the application listens on"
+DECLARED_PORTS = "the container and its Service use"
+HTTPS_TO_PLAIN_PORT = "speaks HTTPS to a port that serves plain HTTP"
+HTTP_TO_TLS_PORT = "speaks plain HTTP to a port that takes TLS, and is answered with 400"
+
+_LISTENED = re.compile(rf"{re.escape(LISTENS_ON)} (\d+)$")
+_USED = re.compile(rf"\({re.escape(DECLARED_PORTS)} ([\d, ]+)\)")
 
 
 def correction(failing: Failing, problem: str, words: str) -> str:
@@ -34,9 +40,9 @@ def correction(failing: Failing, problem: str, words: str) -> str:
             "send X-Forwarded-Proto: https (httpGet.httpHeaders)" if TO_HTTPS in words else "ask a path that has none"
         )
         return f"Exempt {path} from the application's redirect, or let {of} {header}."
-    if problem == "Protocol" and "speaks HTTPS" in words:
+    if problem == "Protocol" and HTTPS_TO_PLAIN_PORT in words:
         return f"Set scheme: HTTP in httpGet of {of}."
-    if problem == "Protocol" and "TLS" in words:
+    if problem == "Protocol" and HTTP_TO_TLS_PORT in words:
         return f"Set scheme: HTTPS in httpGet of {of}."
     if problem == "Protocol":
         return f"Let {of} ask port {asked} in the protocol that it speaks: httpGet, grpc or tcpSocket."

@@ -13,7 +13,14 @@ from datetime import timedelta
 
 from incident_agents.diagnosis.analysers.running import probe_details
 from incident_agents.diagnosis.analysers.running.failed_checks import FailedCheck, failed_check
-from incident_agents.diagnosis.analysers.running.probe_advice import correction, port_text
+from incident_agents.diagnosis.analysers.running.probe_advice import (
+    DECLARED_PORTS,
+    HTTP_TO_TLS_PORT,
+    HTTPS_TO_PLAIN_PORT,
+    LISTENS_ON,
+    correction,
+    port_text,
+)
 from incident_agents.diagnosis.analysers.running.probe_details import (
     Failing,
     answered_once,
@@ -290,7 +297,7 @@ def _judge(case: Case, failing: Failing) -> _Verdict:
     if status is not None:
         return _answered(case, failing, int(status["code"]))
     if _NO_TLS.search(why):
-        return _Verdict(88, "speaks HTTPS to a port that serves plain HTTP", "Protocol")
+        return _Verdict(88, HTTPS_TO_PLAIN_PORT, "Protocol")
     if _SCHEME.search(why):
         return _Verdict(86, "speaks another protocol than the application", "Protocol")
     if _NO_SUCH_PORT.search(why):
@@ -311,7 +318,7 @@ def _answered(case: Case, failing: Failing, code: int) -> _Verdict:
         sure = 80 if code == 404 else 74
         return _Verdict(sure, f"asks for a path that answers {code}", "Path", _NO_LOGIN if code in (401, 403) else "")
     if code == 400 and takes_tls(case, failing):
-        return _Verdict(88, "speaks plain HTTP to a port that takes TLS, and is answered with 400", "Protocol")
+        return _Verdict(88, HTTP_TO_TLS_PORT, "Protocol")
     if code == 400 and (host := _host(failing)):
         words = f"is answered with 400, as when an application does not take requests for the host {host}"
         return _Verdict(
@@ -381,10 +388,10 @@ def _refused(case: Case, failing: Failing) -> _Verdict:
     if port is not None and heard and port not in heard:
         other = ", ".join(str(n) for n in sorted(heard)[:3])
         sure = 90 if port not in known else 76
-        return _Verdict(sure, f"asks port {port}, but the application listens on {other}", "Port")
+        return _Verdict(sure, f"asks port {port}, {LISTENS_ON} {other}", "Port")
     if port is not None and known and port not in known:
         other = ", ".join(str(n) for n in sorted(known)[:3])
-        words = f"asks port {port}, which nothing else knows (the container and its Service use {other})"
+        words = f"asks port {port}, which nothing else knows ({DECLARED_PORTS} {other})"
         return _Verdict(86, words, "Port")
     if port in heard and _by_ipv4_alone(case, failing, port):
         words = f"comes by IPv6, and the application listens on port {port} by IPv4 alone (0.0.0.0)"

@@ -45,6 +45,8 @@ _PREFIXES = re.compile(r'Output: |desc = |for volume "[^"]{1,253}" ?:? ')
 _DENIED = phrases("PermissionDenied", "Forbidden")
 
 _OWNED = "VolumePermissionChangeInProgress"
+_ALL_NODES = "the nodes"
+"""Replaced by the node name in advice when only one node is affected."""
 _FAILURES = (
     Failure(
         "MultiAttach",
@@ -127,7 +129,7 @@ _FAILURES = (
     Failure(
         "MountHelperMissing",
         "{node} has no client for its file system",
-        "Install the client on the nodes: nfs-common or nfs-utils, cifs-utils, or what the file system is.",
+        f"Install the client on {_ALL_NODES}: nfs-common or nfs-utils, cifs-utils, or what the file system is.",
     ),
     Failure(
         "FileSystemDamaged",
@@ -204,7 +206,7 @@ def _lacking(case: Case) -> Iterator[Finding]:
             facts={
                 "node": name,
                 "reason": failure.reason,
-                "remedy": f"{failure.remedy.replace('the nodes', name)} Until then: kubectl cordon {name}",
+                "remedy": f"{failure.remedy.replace(_ALL_NODES, name)} Until then: kubectl cordon {name}",
             },
             about=[thing for p, *_ in said for thing in (p, case.workload_of(p))],
         )
