@@ -1,1 +1,1 @@
-"""Slow or short of something: CPU, disks, the network, too many requests."""
+"""Analysers for latency and saturation: CPU, disks, the network and traffic."""

@@ -1,4 +1,4 @@
-"""One client swamps a workload: its access log names the address, and the address is a pod's."""
+"""A single client floods a workload, identified by its pod IP in the access log."""
 
 from __future__ import annotations
 
@@ -28,95 +28,114 @@ from incident_commander.evidence.owners import selects
 from incident_commander.evidence.trim import event_time
 
 QUESTION = Question(
-    topic="traffic of one client",
+    topic="traffic from a single client",
     causes={Cause.TRAFFIC_SURGE},
     needs=Needs(logs=True),
 )
 
-_SURGE = 2.5
-_LEAST_REQUESTS, _SHARE = 50, 0.8
-"""Of so many requests in the log, this share comes from one workload, and others are among the clients."""
-_COMMON = re.compile(r"^(?P<client>[0-9a-fA-F.:]{3,45}) \S+ \S+ \[")
-"""The common and the combined log format: what nginx, Apache, Envoy's and many applications' access logs begin with."""
-_FIELD = re.compile(r'"(?:remote_addr|remote_ip|client_ip|clientIp|client|peer)" ?: ?"(?P<client>[0-9a-fA-F.:]{3,45})"')
-"""The same in a line of JSON. Forwarded headers are not read: a client may write into them what it likes."""
+_MIN_SURGE_FACTOR = 2.5
+_MIN_REQUESTS, _MIN_CLIENT_RATIO = 50, 0.8
+"""Minimum number of logged requests, and the fraction that must come from one of several clients."""
+_COMMON_LOG_CLIENT = re.compile(r"^(?P<client>[0-9a-fA-F.:]{3,45}) \S+ \S+ \[")
+"""The client address in the common and combined log formats (nginx, Apache, Envoy and many applications)."""
+_JSON_LOG_CLIENT = re.compile(
+    r'"(?:remote_addr|remote_ip|client_ip|clientIp|client|peer)" ?: ?"(?P<client>[0-9a-fA-F.:]{3,45})"'
+)
+"""The client address in a JSON log line. Forwarded headers are ignored because clients can forge them."""
 
 
-class _Rise(NamedTuple):
-    """Requests a second."""
+class _RateIncrease(NamedTuple):
+    """An increase in requests per second."""
 
     before: float
     after: float
     times: float
     cited: tuple[Citation, ...] = ()
-    """The series; none where only the log was counted, which is too little to shut anybody out."""
+    """The metric series. Empty if the rate was estimated from the log, which is too weak to justify blocking a
+    client.
+    """
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """Where requests rose, and only where the log leaves no doubt who sends them."""
-    measured = [one for one in movements(case) if one.measure is Measure.REQUESTS]
-    for movement in measured:
+    """Yield a finding for each traffic increase that can be attributed to a single client."""
+    request_rates = [rate for rate in movements(case) if rate.measure is Measure.REQUESTS]
+    for movement in request_rates:
         workload = case.by_ref.get(movement.subject)
-        if workload is not None and movement.before is not None and movement.rose >= _SURGE:
-            yield from _flooded(
-                case, workload, _Rise(movement.before, movement.after, movement.rose, (movement.citation,))
+        if workload is not None and movement.before is not None and movement.rose >= _MIN_SURGE_FACTOR:
+            yield from _check_flood(
+                case, workload, _RateIncrease(movement.before, movement.after, movement.rose, (movement.citation,))
             )
     for workload in case.workloads:
-        if all(one.subject != workload.ref for one in measured) and failing(case, workload) is not None:
-            yield from _flooded(case, workload, None)
-    yield from _multiplied(case)
+        if all(rate.subject != workload.ref for rate in request_rates) and failing(case, workload) is not None:
+            yield from _check_flood(case, workload, None)
+    yield from _check_scaled_up_clients(case)
 
 
-def _multiplied(case: Case) -> Iterator[Finding]:
-    """A client got several times its pods right before failures began further down. Only the time speaks for it."""
+def _check_scaled_up_clients(case: Case) -> Iterator[Finding]:
+    """Yield a finding if a client was scaled up severalfold just before downstream failures.
+
+    Only timing links them.
+    """
     if (first := first_failing(case)) is None:
         return
-    workload, fails = first
+    workload, failures = first
     for client in (case.by_ref[ref] for ref in sorted(above(calls(case), workload.ref))):
-        ups = growth(case, client)
-        at = fields.parse_moment(event_time(ups[-1].event)) if ups else None
-        if at is None or ups[0].after < _SURGE * ups[-1].before or _serves(case, client):
+        scale_ups = growth(case, client)
+        scaled_at = fields.parse_moment(event_time(scale_ups[-1].event)) if scale_ups else None
+        if (
+            scaled_at is None
+            or scale_ups[0].after < _MIN_SURGE_FACTOR * scale_ups[-1].before
+            or _is_behind_service(case, client)
+        ):
             continue
-        if fails.began_after(at, SOON):
+        if failures.began_after(scaled_at, SOON):
             finding = of_workload(
                 Cause.TRAFFIC_SURGE,
                 workload,
                 confidence=BAR,
-                summary=f"{workload.ref} fails since {client.ref} was scaled from {ups[-1].before} to {ups[0].after} "
-                f"pods: {gist(fails.said[0].value, 200)}",
-                evidence=[fails.said[0], citing.of_event(ups[0].event)],
+                summary=f"{workload.ref} has been failing since {client.ref} was scaled from "
+                f"{scale_ups[-1].before} to {scale_ups[0].after} "
+                f"pods: {gist(failures.said[0].value, 200)}",
+                evidence=[failures.said[0], citing.of_event(scale_ups[0].event)],
                 facts={"client": client.ref},
             )
             yield replace(finding, coincides=True)
 
 
-def _flooded(case: Case, workload: Workload, rise: _Rise | None) -> Iterator[Finding]:
-    counts, lines = _requests(case, workload)
+def _check_flood(case: Case, workload: Workload, rise: _RateIncrease | None) -> Iterator[Finding]:
+    counts, lines = _count_requests(case, workload)
     total = sum(counts.values())
-    if total < _LEAST_REQUESTS:
+    if total < _MIN_REQUESTS:
         return
     by_client: Counter[str] = Counter()
     for address, count in counts.items():
-        client = _senders(case).get(address)
+        client = _workloads_by_pod_ip(case).get(address)
         by_client[client.ref if client is not None else address] += count
-    name, most = by_client.most_common(1)[0]
+    name, top_count = by_client.most_common(1)[0]
     client = case.by_ref.get(name)
-    if client is None or client is workload or len(by_client) < 2 or most / total < _SHARE:
+    if client is None or client is workload or len(by_client) < 2 or top_count / total < _MIN_CLIENT_RATIO:
         return
-    label = _label(case, client)
-    rise = rise or _counted(case, workload, client)
-    if not label or rise is None or _serves(case, client):
+    label = _find_unique_label(case, client)
+    rise = rise or _estimate_rate_from_log(case, workload, client)
+    if not label or rise is None or _is_behind_service(case, client):
         return
-    share = f"{100 * most / total:.0f}"
-    named = [cited for address, found in lines.items() if _senders(case).get(address) is client for cited in found]
+    percent = f"{100 * top_count / total:.0f}"
+    client_lines = [
+        cited
+        for address, citations in lines.items()
+        if _workloads_by_pod_ip(case).get(address) is client
+        for cited in citations
+    ]
     yield of_workload(
         Cause.TRAFFIC_SURGE,
         workload,
         list(workload.ready[:1]),
         confidence=92 if rise.cited else 76,
-        summary=f"{client.ref} floods {workload.ref}: {share} % of {total} logged requests, {len(by_client)} clients;"
-        f" requests are {rise.times:.1f} times what they were",
-        evidence=[*rise.cited, *named[:3]],
+        summary=(
+            f"{client.ref} floods {workload.ref}: {percent} % of {total} logged requests, {len(by_client)} clients; "
+            f"the request rate is {rise.times:.1f} times the baseline"
+        ),
+        evidence=[*rise.cited, *client_lines[:3]],
         facts={
             "rate": f"{rise.after:.3g}",
             "baseline": f"{rise.before:.3g}",
@@ -128,30 +147,30 @@ def _flooded(case: Case, workload: Workload, rise: _Rise | None) -> Iterator[Fin
     )
 
 
-def _counted(case: Case, workload: Workload, client: Workload) -> _Rise | None:
-    """By the lines of its longest log, before and after the client came, where the failures began only then."""
-    came = min((at for pod in client.living if (at := fields.created(pod)) is not None), default=None)
-    if came is None or not fails_since(case, workload, came, SOON):
+def _estimate_rate_from_log(case: Case, workload: Workload, client: Workload) -> _RateIncrease | None:
+    """Compare the longest log's line rate before and after the client started, if failures began at that time."""
+    client_started = min((at for pod in client.living if (at := fields.created(pod)) is not None), default=None)
+    if client_started is None or not fails_since(case, workload, client_started, SOON):
         return None
-    listened = max(case.listen_to(workload), key=lambda one: len(one.log.lines))
-    times = [at for place in range(len(listened.log.lines)) if (at := listened.told_at(place)) is not None]
-    if not times or not times[0] < came < times[-1]:
+    parsed_log = max(case.listen_to(workload), key=lambda candidate: len(candidate.log.lines))
+    times = [at for index in range(len(parsed_log.log.lines)) if (at := parsed_log.told_at(index)) is not None]
+    if not times or not times[0] < client_started < times[-1]:
         return None
-    earlier = sum(at < came for at in times)
-    before = earlier / (came - times[0]).total_seconds()
-    after = (len(times) - earlier) / (times[-1] - came).total_seconds()
-    return _Rise(before, after, after / before) if after >= _SURGE * before else None
+    earlier = sum(at < client_started for at in times)
+    before = earlier / (client_started - times[0]).total_seconds()
+    after = (len(times) - earlier) / (times[-1] - client_started).total_seconds()
+    return _RateIncrease(before, after, after / before) if after >= _MIN_SURGE_FACTOR * before else None
 
 
-def _requests(case: Case, workload: Workload) -> tuple[Counter[str], dict[str, list[Citation]]]:
-    """How often each address stands as the client in the logs of the workload's pods, with some of its lines."""
+def _count_requests(case: Case, workload: Workload) -> tuple[Counter[str], dict[str, list[Citation]]]:
+    """Return the request count and sample log lines for each client address in the workload's logs."""
     counts: Counter[str] = Counter()
     cited: dict[str, list[Citation]] = {}
     for pod in workload.living:
         for log in case.logs(pod):
             for line in log.lines if not log.previous else ():
-                found = _COMMON.match(line) or _FIELD.search(line)
-                address = _address(found["client"]) if found is not None else ""
+                match = _COMMON_LOG_CLIENT.match(line) or _JSON_LOG_CLIENT.search(line)
+                address = _normalise_ip(match["client"]) if match is not None else ""
                 if address:
                     counts[address] += 1
                     if counts[address] <= 3:
@@ -159,7 +178,7 @@ def _requests(case: Case, workload: Workload) -> tuple[Counter[str], dict[str, l
     return counts, cited
 
 
-def _address(text: str) -> str:
+def _normalise_ip(text: str) -> str:
     try:
         return str(ipaddress.ip_address(text))
     except ValueError:
@@ -167,14 +186,19 @@ def _address(text: str) -> str:
 
 
 @once
-def _senders(case: Case) -> dict[str, Workload | None]:
-    """By the addresses of pods. What runs on a node's network shares the node's, and names nobody."""
-    own = (p for p in case.evidence.of(kinds.POD) if not fields.flag(p, "spec", "hostNetwork"))
-    return {address: case.workload_of(pod) for pod in own if (address := fields.text(pod, "status", "podIP"))}
+def _workloads_by_pod_ip(case: Case) -> dict[str, Workload | None]:
+    """Map pod IPs to workloads, skipping hostNetwork pods because they share the node's IP."""
+    networked_pods = (p for p in case.evidence.of(kinds.POD) if not fields.flag(p, "spec", "hostNetwork"))
+    return {
+        address: case.workload_of(pod) for pod in networked_pods if (address := fields.text(pod, "status", "podIP"))
+    }
 
 
-def _serves(case: Case, client: Workload) -> bool:
-    """Whether it passes on what others ask of it, as a gateway or a tier in between does: then it is not the source."""
+def _is_behind_service(case: Case, client: Workload) -> bool:
+    """Return True if a Service selects the client.
+
+    A gateway or middle tier only forwards traffic and is not its source.
+    """
     return any(
         selects(fields.strings(service, "spec", "selector"), fields.strings(pod, "metadata", "labels"))
         for service in case.services(client.namespace)
@@ -182,12 +206,14 @@ def _serves(case: Case, client: Workload) -> bool:
     )
 
 
-def _label(case: Case, client: Workload) -> str:
-    """One label that all of its pods have, and nobody else's in its namespace; empty when there is none."""
-    place, own = client.namespace, {fields.name(pod) for pod in client.pods}
-    others = [p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == place and fields.name(p) not in own]
-    shared = [fields.strings(pod, "metadata", "labels").items() for pod in client.pods]
-    common = set(shared[0]).intersection(*shared[1:]) if shared else set()
-    taken = {pair for pod in others for pair in fields.strings(pod, "metadata", "labels").items()}
-    found = sorted(f"{key}={value}" for key, value in common - taken if "hash" not in key and value)
-    return found[0] if found else ""
+def _find_unique_label(case: Case, client: Workload) -> str:
+    """Return a ``key=value`` label that selects exactly the client's pods in its namespace, or an empty string."""
+    namespace, client_pods = client.namespace, {fields.name(pod) for pod in client.pods}
+    others = [
+        p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == namespace and fields.name(p) not in client_pods
+    ]
+    label_sets = [fields.strings(pod, "metadata", "labels").items() for pod in client.pods]
+    common = set(label_sets[0]).intersection(*label_sets[1:]) if label_sets else set()
+    other_labels = {pair for pod in others for pair in fields.strings(pod, "metadata", "labels").items()}
+    unique = sorted(f"{key}={value}" for key, value in common - other_labels if "hash" not in key and value)
+    return unique[0] if unique else ""

@@ -32,78 +32,84 @@ QUESTION = Question(
 )
 
 _RECENT_POINTS = 8
-_NOTABLE = 0.25
-"""As the CPUThrottlingHigh alert of the Kubernetes mixin."""
-_MOSTLY = 0.75
-_NEAR = 0.7
-"""Of its limit: a container that is held back now and then uses less on average."""
-_SURE = 92
-_LIMIT = ("resources", "limits", "cpu")
+_MIN_THROTTLED_RATIO = 0.25
+"""The threshold of the Kubernetes mixin's CPUThrottlingHigh alert."""
+_SEVERE_THROTTLED_RATIO = 0.75
+_NEAR_LIMIT_RATIO = 0.7
+"""Usage as a fraction of the limit. A container that is only throttled in bursts averages less."""
+_MAX_CONFIDENCE = 92
+_CPU_LIMIT_PATH = ("resources", "limits", "cpu")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for the container that is throttled most: of the target, or of somebody slow whom it calls.
+    """Yield a finding for the most throttled container of the target or of a slow dependency.
 
-    Without a target, and below one that suffers, of what is slow, what a rollout has given less CPU, and what uses all
-    of the little that it has: many a small helper is throttled now and then all its life.
+    Other workloads are considered only if there is no target or calls to them fail. They must be slow, have had their
+    limit lowered by a rollout, or be using all of it, because occasional throttling is normal for small sidecars.
     """
-    measured = of_containers(case, "container_cpu_throttled_ratio")
-    if measured is None:
+    throttling = of_containers(case, "container_cpu_throttled_ratio")
+    if throttling is None:
         return
-    everywhere = case.evidence.target is None
-    # Nobody waits for a batch job: it may well use all that it is given.
+    untargeted = case.evidence.target is None
+    # Batch jobs are not latency-sensitive and are expected to use their whole limit.
     serving = (w for w in case.workloads if w.kind not in ("Job", "CronJob"))
-    beside = {fields.name(p): p for w in serving if everywhere or w.ref in called_in_vain(case) for p in w.living}
-    own = {fields.name(p): p for p in case.target_pods}
-    late = slow_and_throttled(movements(case))
-    awaited = {ref for ref in late if everywhere or above(calls(case), ref) & (case.target_refs | case.near_refs)}
-    slow = {fields.name(p): p for ref in sorted(awaited & case.by_ref.keys()) for p in case.by_ref[ref].living}
-    by_name = slow | beside | own
-    with_less = {fields.name(p) for p in _with_less(case)}
+    other_pods = {fields.name(p): p for w in serving if untargeted or w.ref in called_in_vain(case) for p in w.living}
+    target_pods = {fields.name(p): p for p in case.target_pods}
+    slow_refs = slow_and_throttled(movements(case))
+    slow_dependencies = {
+        ref for ref in slow_refs if untargeted or above(calls(case), ref) & (case.target_refs | case.near_refs)
+    }
+    slow_pods = {
+        fields.name(p): p for ref in sorted(slow_dependencies & case.by_ref.keys()) for p in case.by_ref[ref].living
+    }
+    by_name = slow_pods | other_pods | target_pods
+    lowered_pods = {fields.name(p) for p in _find_pods_with_lowered_limit(case)}
     worst: tuple[float, Object, str, Points] | None = None
-    for series in measured.series:
+    for series in throttling.series:
         pod = by_name.get(series.labels.get("pod", ""))
         ratio = latest(series.points, case.now.timestamp(), _RECENT_POINTS)
         if pod is None or ratio is None or len(series.points) < 3:
             continue
-        starves = ratio >= _MOSTLY and _is_near(case, pod, series.labels.get("container", ""))
-        if not starves and fields.name(pod) not in with_less | slow.keys() | own.keys():
+        starved = ratio >= _SEVERE_THROTTLED_RATIO and _is_near_limit(case, pod, series.labels.get("container", ""))
+        if not starved and fields.name(pod) not in lowered_pods | slow_pods.keys() | target_pods.keys():
             continue
-        if ratio >= _NOTABLE and (worst is None or ratio > worst[0]):
+        if ratio >= _MIN_THROTTLED_RATIO and (worst is None or ratio > worst[0]):
             worst = ratio, pod, series.labels.get("container", ""), series.points
     if worst is None:
         return
     ratio, pod, name, points = worst
     workload, container = case.workload_of(pod), pods.container(pod, name)
-    limit = fields.quantity(container.spec, *_LIMIT) if container is not None else None
+    limit = fields.quantity(container.spec, *_CPU_LIMIT_PATH) if container is not None else None
     if workload is None or container is None or not limit:
         return
     usage = _usage(case, fields.name(pod), name)
-    near = _is_near(case, pod, name)
-    hinted = workload.ref in late or any(
+    near = _is_near_limit(case, pod, name)
+    hinted = workload.ref in slow_refs or any(
         word in a.name.lower() for a in case.alerts for word in ("throttl", "cpu", "latency")
     )
-    before = _limit_before(workload, name)
+    previous_limit = _previous_limit(workload, name)
     confidence = (62 if ratio >= 0.5 else 42) + (12 if near else 0) + (8 if hinted else 0) + (5 if ratio >= 0.75 else 0)
-    confidence = min(_SURE, confidence + (8 if before is not None and before > limit else 0))
-    was = f"was {format_cpu(before)}" if before and before.is_finite() else "it did not have"
-    lowered = f", which {was} before the last rollout" if before and before > limit else ""
-    set_by = origin(case, workload, pod, container, "cpu") if not lowered else None
-    lowered = f", {set_by.words}" if set_by is not None else lowered
-    again = set_by is not None and set_by.autoscaler is not None
+    confidence = min(_MAX_CONFIDENCE, confidence + (8 if previous_limit is not None and previous_limit > limit else 0))
+    previous_text = (
+        f"was {format_cpu(previous_limit)}" if previous_limit and previous_limit.is_finite() else "was not set"
+    )
+    limit_note = f", which {previous_text} before the last rollout" if previous_limit and previous_limit > limit else ""
+    set_by = origin(case, workload, pod, container, "cpu") if not limit_note else None
+    limit_note = f", {set_by.words}" if set_by is not None else limit_note
+    autoscaled = set_by is not None and set_by.autoscaler is not None
     change = changes(points)
     since = f", {change.words()}" if change is not None and change.up else ""
-    drawn = inline(points, at=change.at if change is not None else None)
-    evidence = [citing.of_metric(measured.query, f"{ratio:.2f} of periods throttled ({name}){since} {drawn}")]
-    used = of_containers(case, "container_cpu_usage")
-    if used is not None and usage is not None:
-        evidence.append(citing.of_metric(used.query, f"{usage:.3f} cores ({name})"))
+    sparkline = inline(points, at=change.at if change is not None else None)
+    evidence = [citing.of_metric(throttling.query, f"{ratio:.2f} of periods throttled ({name}){since} {sparkline}")]
+    usage_metric = of_containers(case, "container_cpu_usage")
+    if usage_metric is not None and usage is not None:
+        evidence.append(citing.of_metric(usage_metric.query, f"{usage:.3f} cores ({name})"))
     evidence.append(citing.of_object(pod, f"{container.spec_path}.resources.limits.cpu"))
     evidence += set_by.cited if set_by is not None else ()
     remedy, threads = set_by.remedy if set_by is not None else "", too_many(case, pod, container, limit)
     if threads is not None:
         evidence.append(threads.cited)
-        remedy = remedy or ("" if lowered else threads.remedy)
+        remedy = remedy or ("" if limit_note else threads.remedy)
     finding = of_workload(
         Cause.CPU_THROTTLED,
         workload,
@@ -111,30 +117,30 @@ def analyse(case: Case) -> Iterator[Finding]:
         name,
         confidence=confidence,
         summary=f"container {name} is throttled in {ratio:.0%} of its periods at its CPU limit of {format_cpu(limit)}"
-        f"{lowered}{threads.words if threads is not None else ''}",
+        f"{limit_note}{threads.words if threads is not None else ''}",
         evidence=evidence,
         facts={
             "cpuLimit": format_cpu(limit),
-            "suggestedCPULimit": format_cpu(limit * _factor(ratio)) if not again else "",
+            "suggestedCPULimit": format_cpu(limit * _increase_factor(ratio)) if not autoscaled else "",
             "throttledRatio": f"{ratio:.2f}",
             "remedy": remedy,
-            **_more_replicas(case, workload, name, _factor(ratio)),
+            **_suggest_replicas(case, workload, name, _increase_factor(ratio)),
         },
-        about=above(calls(case), workload.ref) & slow_ones(movements(case)).keys() if workload.ref in late else (),
+        about=above(calls(case), workload.ref) & slow_ones(movements(case)).keys() if workload.ref in slow_refs else (),
     )
     yield at_setter(finding, set_by)
 
 
-def _is_near(case: Case, pod: Object, name: str) -> bool:
-    """Whether a container uses about all the CPU that it may."""
+def _is_near_limit(case: Case, pod: Object, name: str) -> bool:
+    """Return True if the container's CPU usage is close to its limit."""
     container = pods.container(pod, name)
-    limit = fields.quantity(container.spec, *_LIMIT) if container is not None else None
+    limit = fields.quantity(container.spec, *_CPU_LIMIT_PATH) if container is not None else None
     usage = _usage(case, fields.name(pod), name) if limit else None
-    return limit is not None and usage is not None and usage >= _NEAR * float(limit)
+    return limit is not None and usage is not None and usage >= _NEAR_LIMIT_RATIO * float(limit)
 
 
-def _with_less(case: Case) -> list[Object]:
-    """Pods of which a container got a lower limit with the newest revision, not long ago."""
+def _find_pods_with_lowered_limit(case: Case) -> list[Object]:
+    """Return the pods in which a recent rollout lowered a container's CPU limit."""
     return [
         pod
         for workload in case.workloads
@@ -142,47 +148,47 @@ def _with_less(case: Case) -> list[Object]:
         for pod in workload.living
         if workload.only_newest([pod])
         and any(
-            (before := _limit_before(workload, fields.text(spec, "name"))) is not None
-            and before > (fields.quantity(spec, *_LIMIT) or before)
+            (before := _previous_limit(workload, fields.text(spec, "name"))) is not None
+            and before > (fields.quantity(spec, *_CPU_LIMIT_PATH) or before)
             for spec in fields.items(pod, "spec", "containers")
         )
     ]
 
 
-def _limit_before(workload: Workload, container: str) -> Decimal | None:
-    """What the revision before the newest one allowed, where the newest came not long ago. No limit is infinite."""
+def _previous_limit(workload: Workload, container: str) -> Decimal | None:
+    """Return the CPU limit before a recent rollout (infinity if unset), or None without such a rollout."""
     before = workload.previous_container(container) if workload.recent_rollout else {}
-    return fields.quantity(before, *_LIMIT) or Decimal("Infinity") if before else None
+    return fields.quantity(before, *_CPU_LIMIT_PATH) or Decimal("Infinity") if before else None
 
 
-def _more_replicas(case: Case, workload: Workload, container: str, factor: Decimal) -> dict[str, str]:
-    """How many would share the load as a higher limit would carry it.
+def _suggest_replicas(case: Case, workload: Workload, container: str, factor: Decimal) -> dict[str, str]:
+    """Return facts suggesting a replica count that adds as much capacity as the higher limit would.
 
-    Only of a Deployment that nothing else scales, all of whose replicas are ready and throttled: where one is not, load
-    is not shared, and another replica would not take any. Not where a release has cut the limit, and not of one that
-    is never to run beside itself (``Recreate``).
+    This requires a Deployment without an autoscaler whose replicas are all ready and throttled. Otherwise load is not
+    balanced and a new replica would not help. It does not apply if a release lowered the limit, or with the
+    ``Recreate`` strategy, which implies that instances must not run concurrently.
     """
-    measured = of_containers(case, "container_cpu_throttled_ratio")
+    throttling = of_containers(case, "container_cpu_throttled_ratio")
     desired = fields.integer(workload.object, "spec", "replicas")
-    if measured is None or workload.kind != "Deployment" or not desired or len(workload.pods) != desired:
+    if throttling is None or workload.kind != "Deployment" or not desired or len(workload.pods) != desired:
         return {}
-    cut = workload.recent_release and "resources" in workload.changed(container)
-    if cut or fields.text(workload.object, "spec", "strategy", "type") == "Recreate":
+    limit_changed = workload.recent_release and "resources" in workload.changed(container)
+    if limit_changed or fields.text(workload.object, "spec", "strategy", "type") == "Recreate":
         return {}
     if not all_read(case.evidence, kinds.HORIZONTAL_POD_AUTOSCALER) or case.topology.autoscalers(workload.object):
         return {}
     ratios = {
         series.labels.get("pod"): latest(series.points, case.now.timestamp(), _RECENT_POINTS)
-        for series in measured.series
+        for series in throttling.series
         if series.labels.get("container") == container
     }
-    if any(not pods.ready(pod) or (ratios.get(fields.name(pod)) or 0) < _NOTABLE for pod in workload.pods):
+    if any(not pods.ready(pod) or (ratios.get(fields.name(pod)) or 0) < _MIN_THROTTLED_RATIO for pod in workload.pods):
         return {}
     return {"replicas": str(desired), "suggestedReplicas": str(ceil(desired * factor))}
 
 
-def _factor(ratio: float) -> Decimal:
-    """How much more to allow. The more periods are cut short, the less the use tells of what is wanted."""
+def _increase_factor(ratio: float) -> Decimal:
+    """Return the factor to raise the limit by. The heavier the throttling, the more usage understates demand."""
     if ratio > 0.8:
         return Decimal(3)
     return Decimal(2) if ratio > 0.5 else Decimal("1.5")

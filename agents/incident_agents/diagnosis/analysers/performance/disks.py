@@ -1,4 +1,4 @@
-"""Programs say that they wait for the disk; with figures of the node or the pod beside it, that is sure."""
+"""An application logs slow disk I/O; node or pod disk metrics can confirm it."""
 
 from __future__ import annotations
 
@@ -15,29 +15,29 @@ from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.structured import message_of
 
 QUESTION = Question(
-    topic="waiting for disks",
+    topic="disk latency",
     causes={Cause.DISK_SATURATED},
     needs=Needs(logs=True),
 )
 
-_WAITS = phrases("DiskSlow")
-_ROSE = 1.5
+_SLOW_DISK = phrases("DiskSlow")
+_MIN_RISE_FACTOR = 1.5
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that waits for its disk until now."""
+    """Yield a finding for each workload that is still logging slow disk I/O."""
     for workload in case.workloads:
-        if not (heard := said(case, workload, _WAITS)):
+        if not (matches := said(case, workload, _SLOW_DISK)):
             continue
-        places = {workload.ref, *(f"Node/{fields.text(p, 'spec', 'nodeName')}" for p in workload.living)}
-        of_disks = (m for m in movements(case) if m.measure in (Measure.DISK, Measure.DISK_TRAFFIC))
-        busy = [m for m in of_disks if m.subject in places and (m.rose >= _ROSE or m.alerted)]
-        nodes = sorted(places - {workload.ref})
+        subjects = {workload.ref, *(f"Node/{fields.text(p, 'spec', 'nodeName')}" for p in workload.living)}
+        disk_metrics = (m for m in movements(case) if m.measure in (Measure.DISK, Measure.DISK_TRAFFIC))
+        busy = [m for m in disk_metrics if m.subject in subjects and (m.rose >= _MIN_RISE_FACTOR or m.alerted)]
+        nodes = sorted(subjects - {workload.ref})
         yield of_workload(
             Cause.DISK_SATURATED,
             workload,
             confidence=62 + (18 if busy else 0),
-            summary=f"{workload.ref} waits for its disk: {message_of(heard[-1][1], 300)}",
-            evidence=[*(citing.of_log(log, line) for log, line in heard[:3]), *(m.citation for m in busy[:2])],
+            summary=f"{workload.ref} reports slow disk I/O: {message_of(matches[-1][1], 300)}",
+            evidence=[*(citing.of_log(log, line) for log, line in matches[:3]), *(m.citation for m in busy[:2])],
             facts={"node": nodes[0].removeprefix("Node/")} if len(nodes) == 1 else {},
         )

@@ -1,7 +1,8 @@
-"""A Go program runs as many threads at once as its node has cores, and they use up its CPU limit early in each period.
+"""Detection of Go processes whose GOMAXPROCS is far above their CPU limit.
 
-The runtime follows the limit since Go 1.25 (its release notes, "Container-aware GOMAXPROCS"), unless GOMAXPROCS is set
-or go.mod names an older version (``go doc runtime.GOMAXPROCS``).
+With one thread per node core, the CPU quota is used up early in each period. The runtime respects the limit since Go
+1.25 (release notes, "Container-aware GOMAXPROCS"), unless GOMAXPROCS is set or go.mod specifies an older version (``go
+doc runtime.GOMAXPROCS``).
 """
 
 from __future__ import annotations
@@ -17,17 +18,17 @@ from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.ports import Object
 
-_TOLD = re.compile(r"gomaxprocs\W{1,3}(\d{1,4})\b")
+_LOGGED_GOMAXPROCS = re.compile(r"gomaxprocs\W{1,3}(\d{1,4})\b")
 _VERSION = re.compile(r"\bgo1\.(\d{1,3})\b")
-_OF_GO = re.compile(rf"{_VERSION.pattern}|\w\.go:\d")
-_FOLLOWS = 25
-_TIMES = 4
-"""As many threads as the limit has cores: with fewer the limit itself is the matter."""
+_GO_MARKER = re.compile(rf"{_VERSION.pattern}|\w\.go:\d")
+_CONTAINER_AWARE_MINOR_VERSION = 25
+_MIN_THREADS_PER_CORE = 4
+"""Threads per core of the CPU limit. Below this, the limit itself is the problem."""
 
 
 @dataclass(frozen=True, slots=True)
 class Threads:
-    """``words`` go on after a summary."""
+    """An excessive GOMAXPROCS value. ``words`` is appended to the summary."""
 
     words: str
     remedy: str
@@ -35,37 +36,39 @@ class Threads:
 
 
 def too_many(case: Case, pod: Object, container: pods.Container, limit: Decimal) -> Threads | None:
-    """None where it is no Go program as far as anything tells, or keeps to its limit."""
-    found = _threads(case, pod, container)
-    if found is None or found[0] < _TIMES * ceil(limit):
+    """Return advice if the container runs Go with far more threads than its CPU limit allows, otherwise None."""
+    gomaxprocs = _find_gomaxprocs(case, pod, container)
+    if gomaxprocs is None or gomaxprocs[0] < _MIN_THREADS_PER_CORE * ceil(limit):
         return None
-    _, words, cited = found
+    _, description, cited = gomaxprocs
     remedy = (
-        f"Set GOMAXPROCS={ceil(limit)} in the env of container {container.name}; without that variable, Go follows the "
-        "limit only where go.mod says 1.25 or later. If it is still throttled then, raise its CPU limit."
+        f"Set GOMAXPROCS={ceil(limit)} in the env of container {container.name}; without it, Go respects the limit "
+        "only if go.mod specifies 1.25 or later. If throttling continues, raise the CPU limit."
     )
-    return Threads(f"; {words}", remedy, cited)
+    return Threads(f"; {description}", remedy, cited)
 
 
-def _threads(case: Case, pod: Object, container: pods.Container) -> tuple[int, str, Citation] | None:
-    """By its own word, by its variable, else by the cores of its node."""
+def _find_gomaxprocs(case: Case, pod: Object, container: pods.Container) -> tuple[int, str, Citation] | None:
+    """Return GOMAXPROCS, a description and a citation, from the log, the environment or the node's core count."""
     logs = [log for log in case.logs(pod, container.name) if not log.previous]
-    said = [(log, one) for log in logs for one in case.listen(log).holding(("gomaxprocs", "go1.", ".go:"))]
-    for log, remark in reversed(said):
-        if (told := _TOLD.search(remark.low)) is not None:
+    entries = [(log, entry) for log in logs for entry in case.listen(log).holding(("gomaxprocs", "go1.", ".go:"))]
+    for log, remark in reversed(entries):
+        if (match := _LOGGED_GOMAXPROCS.search(remark.low)) is not None:
             return (
-                int(told[1]),
-                f"Go runs {told[1]} threads at once there (GOMAXPROCS)",
+                int(match[1]),
+                f"Go runs {match[1]} threads in parallel (GOMAXPROCS)",
                 citing.of_log(log, remark.line),
             )
     for n, variable in enumerate(fields.items(container.spec, "env")):
         if variable.get("name") == "GOMAXPROCS":
             value, cited = fields.text(variable, "value"), citing.of_object(pod, f"{container.spec_path}.env[{n}]")
             number = re.fullmatch(r"[0-9]{1,4}", value)
-            return (int(value), f"Go runs {value} threads at once there (GOMAXPROCS)", cited) if number else None
-    of_go = next((citing.of_log(log, one.line) for log, one in said if _OF_GO.search(one.low)), None)
-    if of_go is None or any(int(minor) >= _FOLLOWS for _, one in said for minor in _VERSION.findall(one.low)):
+            return (int(value), f"Go runs {value} threads in parallel (GOMAXPROCS)", cited) if number else None
+    go_citation = next((citing.of_log(log, entry.line) for log, entry in entries if _GO_MARKER.search(entry.low)), None)
+    if go_citation is None or any(
+        int(minor) >= _CONTAINER_AWARE_MINOR_VERSION for _, entry in entries for minor in _VERSION.findall(entry.low)
+    ):
         return None
     node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
     cores = int(fields.quantity(node, "status", "capacity", "cpu") or 0)
-    return cores, f"Go before 1.25 runs a thread for each of its node's {cores} cores (GOMAXPROCS)", of_go
+    return cores, f"Go before 1.25 runs a thread for each of its node's {cores} cores (GOMAXPROCS)", go_citation

@@ -1,7 +1,8 @@
-"""Requests are slow though nobody is short of anything: at whose network are they held up?
+"""Network latency or packet loss at a workload or node slows requests.
 
-Each place predicts who is slow (``delays``); the one whose prediction fits best is the cause, unless it waits for
-somebody outside of the cluster as well, whom nobody here measures: that explains as much, and happens more often.
+Each candidate location predicts which workloads are slow (see ``suspects``), and the best fit is reported. If that
+location also calls an unmonitored external host, the host explains the latency equally well and is the more common
+cause.
 """
 
 from __future__ import annotations
@@ -42,198 +43,247 @@ QUESTION = Question(
     needs=Needs(measures=(Measure.LATENCY, Measure.LOSS, Measure.RETRANSMISSIONS)),
 )
 
-_MEASURED = 84
-"""Where somebody measures just that; a little more when others are slow for it."""
-_HARMLESS = 44
-"""The same, when it is known how long requests take, and none takes longer than before."""
-_LITTLE = 0.02
-"""Of all segments: what is sent again without any being lost."""
-_MOST = 3
-"""How many candidates are told."""
-_OUTSIDE = 62
-"""Inferred, like a delay of packets, which is rarer."""
-_SUSPECTED, _AGREED = 46, 58
-"""At most, when only the name of an alert, or of several, says that requests are slow: nobody measured by how much."""
-_CLOSE = 10
-"""How much less sure all are when two places explain it equally well."""
-_WITHOUT_CPU = 12
-_ON_FULL_NODES = 32
-"""How much less sure a delay by the network is where whoever is slow waits for a processor as well."""
-_FULL = 92.0
-"""Per cent."""
-_BUSIER = 2.0
-_SLOW = phrases("SlowCall")
-"""Calls that came to an end all the same: everyday life, but where who makes them is slow."""
+_MEASURED_CONFIDENCE = 84
+"""Confidence when network metrics show the fault directly. Slightly higher if workloads are also slow."""
+_NO_IMPACT_CONFIDENCE = 44
+"""Confidence when network metrics show the fault but request latency has not increased."""
+_MAX_SPURIOUS_RETRANSMIT_RATIO = 0.02
+"""Fraction of segments that may be retransmitted without real packet loss."""
+_MAX_CANDIDATES = 3
+"""Maximum number of locations reported."""
+_EXTERNAL_CONFIDENCE = 62
+"""Confidence in a slow external host. It is inferred, like network latency, but is more common."""
+_SINGLE_ALERT_CONFIDENCE, _MULTI_ALERT_CONFIDENCE = 46, 58
+"""Confidence caps when only alert names indicate latency, without any measured value."""
+_TIE_PENALTY = 10
+"""Subtracted from all candidates when the top two fit equally well."""
+_NO_CPU_METRICS_PENALTY = 12
+_SATURATED_NODE_PENALTY = 32
+"""Subtracted when a slow workload runs on a node whose CPU is saturated."""
+_SATURATED_CPU_PERCENT = 92.0
+"""Node CPU utilisation that is treated as saturated."""
+_MIN_DISK_RISE_FACTOR = 2.0
+_SLOW_CALL = phrases("SlowCall")
+"""Log messages about slow but completed calls. They are routine unless the caller itself is slow."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """The likeliest places, when several workloads are slow and none of them for want of CPU."""
-    moved = movements(case)
-    lost = lossy(moved)
-    slow = slow_ones(moved)
-    if slow and _late(slow) and (node := slower_node(case)) and not _works_hard(moved, node):
-        found = _finding(case, at_node(node, calls(case), placed(case)[node]), slow, _MEASURED, lost)
-        yield replace(found, summary=f"{found.summary[:900]}; pods of the same workloads on other nodes are not")
+    """Yield the most likely locations of a network fault, unless CPU starvation explains the latency."""
+    metrics = movements(case)
+    losses = lossy(metrics)
+    slow = slow_ones(metrics)
+    if slow and _has_high_latency(slow) and (node := slower_node(case)) and not _is_node_overloaded(metrics, node):
+        finding = _build_finding(
+            case, at_node(node, calls(case), placed(case)[node]), slow, _MEASURED_CONFIDENCE, losses
+        )
+        yield replace(
+            finding, summary=f"{finding.summary[:900]}; pods of the same workloads on other nodes are not slow"
+        )
         return
-    if (place := measured_place(case, moved)) is not None:
-        ref, seen = place
-        of_node = placed(case).get(ref, set()) if ref.startswith("Node/") else None
-        at = at_workload(ref, calls(case)) if of_node is None else at_node(ref, calls(case), of_node)
-        timed = any(m.measure is Measure.LATENCY and not m.alerted for m in moved)
-        confidence = _MEASURED + 4 if slow else _HARMLESS if timed else _MEASURED
-        if is_loss(seen) and seen.unit == "ratio" and seen.after < _LITTLE and _busy(moved):
-            confidence = min(confidence, _HARMLESS)  # who has no processor answers too late, and is asked again
-        yield _finding(case, at, slow, confidence, {ref: seen} if is_loss(seen) else {}, seen)
+    if (measured_fault := measured_place(case, metrics)) is not None:
+        ref, measurement = measured_fault
+        node_workloads = placed(case).get(ref, set()) if ref.startswith("Node/") else None
+        location = (
+            at_workload(ref, calls(case)) if node_workloads is None else at_node(ref, calls(case), node_workloads)
+        )
+        has_latency = any(m.measure is Measure.LATENCY and not m.alerted for m in metrics)
+        confidence = (
+            _MEASURED_CONFIDENCE + 4 if slow else _NO_IMPACT_CONFIDENCE if has_latency else _MEASURED_CONFIDENCE
+        )
+        if (
+            is_loss(measurement)
+            and measurement.unit == "ratio"
+            and measurement.after < _MAX_SPURIOUS_RETRANSMIT_RATIO
+            and _find_busy_workloads(metrics)
+        ):
+            confidence = min(confidence, _NO_IMPACT_CONFIDENCE)  # a CPU-starved peer acknowledges late
+        yield _build_finding(
+            case, location, slow, confidence, {ref: measurement} if is_loss(measurement) else {}, measurement
+        )
         return
-    if not _late(slow):
+    if not _has_high_latency(slow):
         return
     ranked = weighed(case)
-    if not ranked or any(explains(case, ref) for ref in (*_short_of_cpu(case, moved), *slow_and_throttled(moved))):
+    if not ranked or any(
+        explains(case, ref) for ref in (*_find_cpu_starved(case, metrics), *slow_and_throttled(metrics))
+    ):
         return
     best = ranked[0][0]
-    close = max(0.0, 1 - (best - ranked[1][0])) if len(ranked) > 1 else 0.0
-    unmeasured = _WITHOUT_CPU if not lost and not _cpu_is_measured(moved, slow.keys()) else 0
-    full = _ON_FULL_NODES if _full(moved, {node for node, here in placed(case).items() if here & slow.keys()}) else 0
-    for n, (fit, candidate) in enumerate(ranked[:_MOST]):
-        behind = best - fit
-        confidence = round(max(20, 80 - unmeasured - full - _CLOSE * close - 14 * behind - (4 if n else 0)))
-        if not lost and not _measured(slow):
-            confidence = min((_AGREED if len(slow) > 1 else _SUSPECTED) - n, confidence)
-        found = _finding(case, candidate, slow, confidence, lost)
-        yield replace(found, summary=f"{found.summary}{_UNMEASURED}"[:1000]) if unmeasured else found
-    if not lost and ranked[0][1].ref in slow and (awaited := _awaited(case, ranked[0][1], slow)) is not None:
-        yield awaited
+    closeness = max(0.0, 1 - (best - ranked[1][0])) if len(ranked) > 1 else 0.0
+    no_cpu_penalty = _NO_CPU_METRICS_PENALTY if not losses and not _has_cpu_data(metrics, slow.keys()) else 0
+    saturation_penalty = (
+        _SATURATED_NODE_PENALTY
+        if _has_saturated_node(metrics, {node for node, hosted in placed(case).items() if hosted & slow.keys()})
+        else 0
+    )
+    for rank, (fit, candidate) in enumerate(ranked[:_MAX_CANDIDATES]):
+        fit_gap = best - fit
+        confidence = round(
+            max(
+                20,
+                80 - no_cpu_penalty - saturation_penalty - _TIE_PENALTY * closeness - 14 * fit_gap - (4 if rank else 0),
+            )
+        )
+        if not losses and not _has_latency_baseline(slow):
+            confidence = min(
+                (_MULTI_ALERT_CONFIDENCE if len(slow) > 1 else _SINGLE_ALERT_CONFIDENCE) - rank, confidence
+            )
+        finding = _build_finding(case, candidate, slow, confidence, losses)
+        yield replace(finding, summary=f"{finding.summary}{_NO_CPU_METRICS_NOTE}"[:1000]) if no_cpu_penalty else finding
+    if (
+        not losses
+        and ranked[0][1].ref in slow
+        and (external := _check_external_dependency(case, ranked[0][1], slow)) is not None
+    ):
+        yield external
 
 
-def _awaited(case: Case, place: Place, slow: dict[str, list[Movement]]) -> Finding | None:
-    """Whom the place calls outside of the cluster."""
-    workload = case.by_ref.get(place.ref)
-    given = settings(case, workload) if workload is not None and _measured(slow) else ()
-    theirs = [s for s in given if s.sure and is_outside(case, s.address.host) and not _idle(s.name)]
+def _check_external_dependency(case: Case, location: Place, slow: dict[str, list[Movement]]) -> Finding | None:
+    """Return a finding about the external hosts that the slow workload calls, if any."""
+    workload = case.by_ref.get(location.ref)
+    addresses = settings(case, workload) if workload is not None and _has_latency_baseline(slow) else ()
+    external = [
+        s for s in addresses if s.sure and is_outside(case, s.address.host) and not _is_off_request_path(s.name)
+    ]
     if workload is None or any(said(case, workload, error.phrases) for error in ERRORS):
-        return None  # or it says itself whom it waits for
-    late = [(log, line, host) for log, line in said(case, workload, _SLOW) for host in called(line)]
-    late = [one for one in late if is_outside(case, one[2])] if _measured(slow) else []
-    hosts = list(dict.fromkeys([*(host for _, _, host in late), *(s.address.host for s in theirs)]))
+        return None  # its log already identifies the failing dependency
+    slow_calls = [(log, line, host) for log, line in said(case, workload, _SLOW_CALL) for host in called(line)]
+    slow_calls = [call for call in slow_calls if is_outside(case, call[2])] if _has_latency_baseline(slow) else []
+    hosts = list(dict.fromkeys([*(host for _, _, host in slow_calls), *(s.address.host for s in external)]))
     if not hosts:
         return None
     return Finding(
         cause=Cause.DEPENDENCY_SLOW,
         object=None,
-        confidence=_OUTSIDE,
-        summary=f"{workload.ref} is slow, and nothing that it calls in the cluster is: it waits for "
-        f"{' or '.join(hosts[:3])}, outside, where nobody measures",
+        confidence=_EXTERNAL_CONFIDENCE,
+        summary=(
+            f"{workload.ref} is slow, but its in-cluster dependencies are not: it waits for "
+            f"{' or '.join(hosts[:3])}, outside the cluster and not monitored"
+        ),
         evidence=(
-            *(m.citation for m in slow[place.ref][:2]),
-            *(citing.of_log(log, line) for log, line, _ in late[-2:]),
-            *(s.citation for s in theirs[:3]),
+            *(m.citation for m in slow[location.ref][:2]),
+            *(citing.of_log(log, line) for log, line, _ in slow_calls[-2:]),
+            *(s.citation for s in external[:3]),
         ),
         facts={"dependency": hosts[0], "dependent": workload.short},
-        about=frozenset({place.ref, *(slow.keys() & (place.hit | place.above))}),
+        about=frozenset({location.ref, *(slow.keys() & (location.hit | location.above))}),
     )
 
 
-def _idle(name: str) -> bool:
-    """Whether a variable holds an address that nobody waits for: of reports, or for a browser."""
-    return any(words.search(name.replace("_", " ")) for words in (TELEMETRY, _OF_BROWSERS))
+def _is_off_request_path(name: str) -> bool:
+    """Return True if the variable name denotes a telemetry or browser URL, which requests do not wait for."""
+    return any(pattern.search(name.replace("_", " ")) for pattern in (TELEMETRY, _BROWSER_URL_NAME))
 
 
-_OF_BROWSERS = re.compile(
+_BROWSER_URL_NAME = re.compile(
     r"\b(?:public|frontend|site|web|cors|origins?|redirect|callback|return|docs?|help|support|logo|images?|assets?|cdn"
     r"|home ?page|terms|privacy)\b",
     re.IGNORECASE,
 )
 
-_UNMEASURED = "; CPU is not measured there, so want of CPU is not ruled out"
+_NO_CPU_METRICS_NOTE = "; there are no CPU metrics, so CPU starvation is not ruled out"
 
 
-def _cpu_is_measured(moved: list[Movement], slow: Iterable[str]) -> bool:
-    """Of any that is slow; alerts alone, too, would have told of CPU."""
-    known = {m.subject for m in moved if m.measure in (Measure.CPU, Measure.THROTTLING)}
-    return any(ref in known for ref in slow) or all(m.alerted for m in moved)
+def _has_cpu_data(metrics: list[Movement], slow: Iterable[str]) -> bool:
+    """Return True if a slow workload has CPU metrics, or if all data comes from alerts, which would cover CPU too."""
+    with_cpu = {m.subject for m in metrics if m.measure in (Measure.CPU, Measure.THROTTLING)}
+    return any(ref in with_cpu for ref in slow) or all(m.alerted for m in metrics)
 
 
-def _late(slow: dict[str, list[Movement]]) -> bool:
-    """Whether anybody is late: what merely fails is not held up by a network."""
+def _has_high_latency(slow: dict[str, list[Movement]]) -> bool:
+    """Return True if any workload has high latency. Errors alone do not indicate a network delay."""
     return any(m.measure is Measure.LATENCY for moves in slow.values() for m in moves)
 
 
-def _measured(slow: dict[str, list[Movement]]) -> bool:
-    """Whether latency was measured: as a series, or by an alert that says from what to what it rose."""
+def _has_latency_baseline(slow: dict[str, list[Movement]]) -> bool:
+    """Return True if latency has before and after values, from a series or an alert."""
     return any(m.measure is Measure.LATENCY and m.before is not None for moves in slow.values() for m in moves)
 
 
-def _full(moved: list[Movement], places: set[str]) -> bool:
-    """Whether all the processors are taken on one of the nodes."""
-    return any(m.measure is Measure.CPU and m.subject in places and m.after >= _FULL and not m.alerted for m in moved)
-
-
-def _works_hard(moved: list[Movement], node: str) -> bool:
-    """Whether a node has no processor left, or its disk much more to do than before: that slows its pods as well."""
-    disk = any(m.measure is Measure.DISK and m.subject == node and m.rose >= _BUSIER for m in moved)
-    return disk or _full(moved, {node})
-
-
-_MUCH = {Measure.CPU: 0.08, Measure.THROTTLING: 0.15}
-"""Cores, and the share of periods; those are also told of for themselves (``saturation``)."""
-
-
-def _busy(moved: list[Movement]) -> frozenset[str]:
-    """Workloads that are throttled, or use much more CPU."""
-    return frozenset(
-        m.subject
-        for m in moved
-        if m.measure in (Measure.THROTTLING, Measure.CPU)
-        and not m.subject.startswith("Node/")
-        and (m.alerted or (m.rose >= 2.5 and m.by >= _MUCH[m.measure]))
+def _has_saturated_node(metrics: list[Movement], nodes: set[str]) -> bool:
+    """Return True if any of the nodes has saturated CPU."""
+    return any(
+        m.measure is Measure.CPU and m.subject in nodes and m.after >= _SATURATED_CPU_PERCENT and not m.alerted
+        for m in metrics
     )
 
 
-def _short_of_cpu(case: Case, moved: list[Movement]) -> Iterator[str]:
-    """Those of them who are throttled, or may be near their limit."""
-    for ref in _busy(moved):
-        own = [m for m in moved if m.subject == ref and m.measure in (Measure.THROTTLING, Measure.CPU)]
-        held_back = any(m.measure is Measure.THROTTLING and (m.alerted or m.after >= _HELD_BACK) for m in own)
+def _is_node_overloaded(metrics: list[Movement], node: str) -> bool:
+    """Return True if the node has saturated CPU or much higher disk load. Either also slows its pods."""
+    disk = any(m.measure is Measure.DISK and m.subject == node and m.rose >= _MIN_DISK_RISE_FACTOR for m in metrics)
+    return disk or _has_saturated_node(metrics, {node})
+
+
+_MIN_INCREASE = {Measure.CPU: 0.08, Measure.THROTTLING: 0.15}
+"""In cores and as a fraction of CFS periods. The ``saturation`` analyser reports such increases."""
+
+
+def _find_busy_workloads(metrics: list[Movement]) -> frozenset[str]:
+    """Return the workloads that are throttled or use much more CPU than before."""
+    return frozenset(
+        m.subject
+        for m in metrics
+        if m.measure in (Measure.THROTTLING, Measure.CPU)
+        and not m.subject.startswith("Node/")
+        and (m.alerted or (m.rose >= 2.5 and m.by >= _MIN_INCREASE[m.measure]))
+    )
+
+
+def _find_cpu_starved(case: Case, metrics: list[Movement]) -> Iterator[str]:
+    """Yield the busy workloads that are throttled or may be close to their CPU limit."""
+    for ref in _find_busy_workloads(metrics):
+        cpu_metrics = [m for m in metrics if m.subject == ref and m.measure in (Measure.THROTTLING, Measure.CPU)]
+        throttled = any(
+            m.measure is Measure.THROTTLING and (m.alerted or m.after >= _MIN_THROTTLED_RATIO) for m in cpu_metrics
+        )
         workload = case.by_ref.get(ref)
-        if held_back or workload is None or not has_room(workload, [m for m in own if m.measure is Measure.CPU]):
+        if (
+            throttled
+            or workload is None
+            or not has_room(workload, [m for m in cpu_metrics if m.measure is Measure.CPU])
+        ):
             yield ref
 
 
-_HELD_BACK = 0.05
-"""Share of periods."""
+_MIN_THROTTLED_RATIO = 0.05
+"""Fraction of CFS periods."""
 
 
-def _finding(
+def _build_finding(
     case: Case,
     candidate: Place,
     slow: dict[str, list[Movement]],
     confidence: int,
-    lost: dict[str, Movement],
-    seen: Movement | None = None,
+    losses: dict[str, Movement],
+    measurement: Movement | None = None,
 ) -> Finding:
-    """``seen``: what was measured at the place itself."""
-    cause = Cause.PACKET_LOSS if lost else Cause.NETWORK_LATENCY
-    what = "packets get lost" if lost else "packets are held up"
+    """Build a latency or packet loss finding. ``measurement`` is a network metric from the location itself."""
+    cause = Cause.PACKET_LOSS if losses else Cause.NETWORK_LATENCY
+    problem = "packet loss" if losses else "network latency"
     names = ", ".join(sorted(r.rsplit("/", 1)[-1] for r in slow))
-    evidence = [seen.citation] if seen is not None else []
+    evidence = [measurement.citation] if measurement is not None else []
     evidence += [m.citation for m in slow.get(candidate.ref, [])[:3]]
-    evidence += [m.citation for m in lost.values()][:2]
+    evidence += [m.citation for m in losses.values()][:2]
     evidence += [m.citation for ref, moves in slow.items() if ref != candidate.ref for m in moves[:1]]
-    why = f"{seen.name} {seen.words}" if seen is not None else f"that explains best who is slow ({names})"
-    words = f"{what} at {candidate.ref}: {why}"
+    reason = (
+        f"{measurement.name} {measurement.words}"
+        if measurement is not None
+        else f"this best explains the slow workloads ({names})"
+    )
+    summary = f"{problem} at {candidate.ref}: {reason}"
     about = frozenset({candidate.ref, *(slow.keys() & candidate.reached)})
     if candidate.ref.startswith("Node/"):
         name = candidate.ref.removeprefix("Node/")
         object_ = next((target_of(n) for n in known(case) if fields.name(n) == name), None)
-        return Finding(cause, object_, confidence, words, tuple(evidence), {"node": name}, about)
+        return Finding(cause, object_, confidence, summary, tuple(evidence), {"node": name}, about)
     workload = case.by_ref.get(candidate.ref)
     if workload is None:
         raise LookupError(candidate.ref)
-    late = max(slow.get(candidate.ref, []), key=lambda m: m.by, default=None)
+    slowest = max(slow.get(candidate.ref, []), key=lambda m: m.by, default=None)
     facts = {}
-    if late is not None and late.before is not None:
-        key = "loss" if lost else "latency"
-        facts = {key: f"{late.after:.4g}", "baseline": f"{late.before:.4g}"}
+    if slowest is not None and slowest.before is not None:
+        key = "loss" if losses else "latency"
+        facts = {key: f"{slowest.after:.4g}", "baseline": f"{slowest.before:.4g}"}
     return of_workload(
-        cause, workload, confidence=confidence, summary=words, evidence=evidence, facts=facts, about=about
+        cause, workload, confidence=confidence, summary=summary, evidence=evidence, facts=facts, about=about
     )

@@ -1,4 +1,4 @@
-"""Pods of one workload do the same work: where those on one node became slower than the others, it is the node."""
+"""Detection of a slow node by comparing the latency of replicas across nodes."""
 
 from __future__ import annotations
 
@@ -14,42 +14,44 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 from incident_commander.evidence.series import Points
 
-_FEW, _MORE, _MILLISECONDS = 5, 1.5, 5.0
-_WORKLOADS = 2
-"""One alone may have a pod that is slow for its own reasons."""
+_WINDOW_POINTS, _MIN_SLOWDOWN_FACTOR, _MIN_INCREASE_MS = 5, 1.5, 5.0
+_MIN_WORKLOADS = 2
+"""A single workload may have a slow pod for reasons unrelated to the node."""
 
 
 def slower_node(case: Case) -> str:
-    """The reference of the only node whose pods slowed down more than their siblings elsewhere, or the empty string."""
-    found: dict[str, int] = {}
-    for workload, levels in _rises(case):
+    """Return the reference of the one node whose pods slowed down more than replicas elsewhere, or an empty string."""
+    slow_counts: dict[str, int] = {}
+    for workload, slowdowns in _slowdowns_by_pod(case):
         for node in {fields.text(p, "spec", "nodeName") for p in workload.living} - {""}:
-            places = {fields.name(p): fields.text(p, "spec", "nodeName") == node for p in workload.living}
-            here = [level for pod, level in levels.items() if places[pod]]
-            elsewhere = [level for pod, level in levels.items() if not places[pod]]
-            if here and elsewhere and min(here) >= _MORE * max(elsewhere):
-                found[node] = found.get(node, 0) + 1
-    worst = sorted(found, key=lambda node: -found[node])[:2]
-    alone = len(worst) == 1 or (len(worst) > 1 and found[worst[0]] >= 2 * found[worst[1]])
-    return f"Node/{worst[0]}" if worst and alone and found[worst[0]] >= _WORKLOADS else ""
+            is_on_node = {fields.name(p): fields.text(p, "spec", "nodeName") == node for p in workload.living}
+            here = [factor for pod, factor in slowdowns.items() if is_on_node[pod]]
+            elsewhere = [factor for pod, factor in slowdowns.items() if not is_on_node[pod]]
+            if here and elsewhere and min(here) >= _MIN_SLOWDOWN_FACTOR * max(elsewhere):
+                slow_counts[node] = slow_counts.get(node, 0) + 1
+    worst = sorted(slow_counts, key=lambda node: -slow_counts[node])[:2]
+    is_outlier = len(worst) == 1 or (len(worst) > 1 and slow_counts[worst[0]] >= 2 * slow_counts[worst[1]])
+    return f"Node/{worst[0]}" if worst and is_outlier and slow_counts[worst[0]] >= _MIN_WORKLOADS else ""
 
 
-def _rises(case: Case) -> Iterator[tuple[Workload, dict[str, float]]]:
-    """Of each workload with several pods how many times as long as at first their requests take now."""
+def _slowdowns_by_pod(case: Case) -> Iterator[tuple[Workload, dict[str, float]]]:
+    """Yield each multi-replica workload with the ratio of current to initial latency for each pod."""
     names = {fields.name(p) for w in case.workloads if len(w.living) > 1 for p in w.living}
 
     def pod(labels: Labels) -> str:
         name = pod_of(labels)
         return name if name in names else ""
 
-    timed = {r.subject: r.points for r in readings(counters(case), pod)[0] if r.measure is Measure.LATENCY}
+    latencies = {r.subject: r.points for r in readings(counters(case), pod)[0] if r.measure is Measure.LATENCY}
     for workload in case.workloads:
-        levels = {name: _rise(timed[name]) for p in workload.living if (name := fields.name(p)) in timed}
-        if len(levels) > 1:
-            yield workload, levels
+        slowdowns = {
+            name: _slowdown_factor(latencies[name]) for p in workload.living if (name := fields.name(p)) in latencies
+        }
+        if len(slowdowns) > 1:
+            yield workload, slowdowns
 
 
-def _rise(points: Points) -> float:
+def _slowdown_factor(points: Points) -> float:
     values = [value for _, value in points]
-    first, last = median(values[:_FEW]), median(values[-_FEW:])
-    return last / first if first > 0 and last - first >= _MILLISECONDS else 1.0
+    first, last = median(values[:_WINDOW_POINTS]), median(values[-_WINDOW_POINTS:])
+    return last / first if first > 0 and last - first >= _MIN_INCREASE_MS else 1.0

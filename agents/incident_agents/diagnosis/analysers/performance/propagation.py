@@ -1,7 +1,7 @@
-"""How much later everybody would be if packets were held up at a place, compared with how much later they are.
+"""A model of how network delay at one location propagates through the call graph.
 
-A call that crosses the place takes a while longer, its caller waits for it, and so do the callers of that one. How
-often each calls another for one request follows from the rates of requests.
+A call that crosses the location is delayed, and so are all its upstream callers. The number of calls per request is
+estimated from request rates. The predicted latency increases are compared with the observed ones.
 """
 
 from __future__ import annotations
@@ -19,87 +19,98 @@ from incident_agents.diagnosis.metrics.movements import Movement, movements
 from incident_commander.evidence import fields
 
 _Array = npt.NDArray[np.float64]
-_DEEPEST = 12
-"""Calls of calls that are followed; more in a circle would never end."""
-_MOST_CALLS = 5.0
-"""For one request: more is a job that runs beside."""
-_FEWEST = 2
-_UNTOLD, _EXCESS = 0.01, 0.1
-"""What it takes from the likeness that somebody is late of whom it is not known whom he calls, and that all of them
-wait twice as long, in every second, as who answers them late can be the reason for."""
+_MAX_CALL_DEPTH = 12
+"""Bounds propagation in call graphs with cycles."""
+_MAX_CALLS_PER_REQUEST = 5.0
+"""A higher ratio indicates background traffic."""
+_MIN_MEASURED_WORKLOADS = 2
+_UNKNOWN_CALLS_PENALTY, _EXCESS_WAIT_PENALTY = 0.01, 0.1
+"""Similarity penalties: per slow workload with unknown dependencies, and per doubling of those workloads' total
+wait time beyond what the location can account for.
+"""
 
 
 def likeness(
     case: Case, graph: Mapping[str, frozenset[str]], late: Mapping[str, float], places: Sequence[Place]
 ) -> list[float | None]:
-    """For each place from 0 to 1; None for all where too few were timed to tell.
+    """Return the similarity (0 to 1) of predicted to observed latency for each location.
 
-    ``late``: milliseconds by which those who were timed are later than before.
+    ``late`` maps each measured workload to its latency increase in milliseconds. All scores are None if too few
+    workloads were measured.
     """
     names = sorted(graph)
-    rates = _rates(movements(case))
-    timed = [n for n, name in enumerate(names) if name in late]
-    if len(timed) < _FEWEST or not places:
+    rates = _baseline_rates(movements(case))
+    measured = [n for n, name in enumerate(names) if name in late]
+    if len(measured) < _MIN_MEASURED_WORKLOADS or not places:
         return [None] * len(places)
-    calls = _calls(rates, graph, names)
-    crossing = np.array([_crossing(case, names, place.ref) for place in places])
-    delayed = (crossing * calls).sum(axis=2).T  # by caller and place: how many delayed calls a request needs
+    calls = _build_call_matrix(rates, graph, names)
+    crossing = np.array([_build_crossing_matrix(case, names, location.ref) for location in places])
+    delayed = (crossing * calls).sum(axis=2).T  # delayed calls per request, by caller and location
     waits = delayed.copy()
-    for _ in range(_DEEPEST):
+    for _ in range(_MAX_CALL_DEPTH):
         waits = delayed + calls @ waits
-    # Whoever is called is later himself where a call is measured until its answer has come.
-    share = calls / np.maximum(calls.sum(axis=0), 1e-9)
-    answers = (crossing * share).sum(axis=1).T
-    found: list[float | None] = []
-    for place, own, way in zip(places, waits.T, answers.T, strict=True):
-        told = [n for n in timed if names[n] not in place.untold]
-        seen = np.sqrt(np.array([max(0.0, late[names[n]]) for n in told]))
-        like = max(_cosine(seen, np.sqrt(would[told])) for would in (own, own + way))
-        waited = sum(rates.get(ref, 0.0) * max(0.0, late.get(ref, 0.0)) for ref in place.untold)
-        caused = 2 * rates.get(place.ref, 0.0) * max(0.0, late.get(place.ref, 0.0))
+    # The callee also appears slower if its latency includes delivery of the response.
+    caller_fractions = calls / np.maximum(calls.sum(axis=0), 1e-9)
+    response_delays = (crossing * caller_fractions).sum(axis=1).T
+    scores: list[float | None] = []
+    for location, call_delay, response_delay in zip(places, waits.T, response_delays.T, strict=True):
+        comparable = [n for n in measured if names[n] not in location.untold]
+        observed = np.sqrt(np.array([max(0.0, late[names[n]]) for n in comparable]))
+        similarity = max(
+            _cosine_similarity(observed, np.sqrt(predicted[comparable]))
+            for predicted in (call_delay, call_delay + response_delay)
+        )
+        waited = sum(rates.get(ref, 0.0) * max(0.0, late.get(ref, 0.0)) for ref in location.untold)
+        caused = 2 * rates.get(location.ref, 0.0) * max(0.0, late.get(location.ref, 0.0))
         excess = math.log2(max(1.0, waited / caused)) if caused else 0.0
-        found.append(like - _UNTOLD * (len(timed) - len(told)) - _EXCESS * excess)
-    return found
+        scores.append(
+            similarity - _UNKNOWN_CALLS_PENALTY * (len(measured) - len(comparable)) - _EXCESS_WAIT_PENALTY * excess
+        )
+    return scores
 
 
-def _calls(rates: Mapping[str, float], graph: Mapping[str, frozenset[str]], names: Sequence[str]) -> _Array:
-    """By caller and called, for one request."""
-    place = {name: n for n, name in enumerate(names)}
-    found = np.zeros((len(names), len(names)))
-    for caller, called in graph.items():
-        for one in called & place.keys():
-            asking = sum(rates.get(other, 0.0) for other, theirs in graph.items() if one in theirs)
-            known = one in rates and asking > 0
-            found[place[caller], place[one]] = min(_MOST_CALLS, rates[one] / asking) if known else 1.0
-    return found
+def _build_call_matrix(rates: Mapping[str, float], graph: Mapping[str, frozenset[str]], names: Sequence[str]) -> _Array:
+    """Return the number of calls per request, indexed by caller and callee."""
+    index = {name: n for n, name in enumerate(names)}
+    matrix = np.zeros((len(names), len(names)))
+    for caller, callees in graph.items():
+        for callee in callees & index.keys():
+            caller_rate = sum(
+                rates.get(other, 0.0) for other, other_callees in graph.items() if callee in other_callees
+            )
+            known = callee in rates and caller_rate > 0
+            matrix[index[caller], index[callee]] = (
+                min(_MAX_CALLS_PER_REQUEST, rates[callee] / caller_rate) if known else 1.0
+            )
+    return matrix
 
 
-def _rates(moved: Sequence[Movement]) -> dict[str, float]:
-    """Requests per second before."""
-    found: dict[str, float] = {}
-    for m in moved:
+def _baseline_rates(metrics: Sequence[Movement]) -> dict[str, float]:
+    """Return each workload's baseline requests per second."""
+    rates: dict[str, float] = {}
+    for m in metrics:
         if m.measure is Measure.REQUESTS and m.before is not None:
-            found[m.subject] = max(found.get(m.subject, 0.0), m.before)
-    return found
+            rates[m.subject] = max(rates.get(m.subject, 0.0), m.before)
+    return rates
 
 
-def _crossing(case: Case, names: Sequence[str], place: str) -> _Array:
-    """By caller and called, how many of their calls cross the border of a place."""
-    here = np.array([_share(case, name, place) for name in names])
-    callers, called = here[:, None], here[None, :]
-    at_node: _Array = callers * (1 - called) + called * (1 - callers)
-    return at_node if place.startswith("Node/") else np.maximum(callers, called)
+def _build_crossing_matrix(case: Case, names: Sequence[str], location: str) -> _Array:
+    """Return the fraction of calls that enter or leave the location, indexed by caller and callee."""
+    fractions = np.array([_pod_fraction_at(case, name, location) for name in names])
+    callers, callees = fractions[:, None], fractions[None, :]
+    at_node: _Array = callers * (1 - callees) + callees * (1 - callers)
+    return at_node if location.startswith("Node/") else np.maximum(callers, callees)
 
 
-def _share(case: Case, name: str, place: str) -> float:
-    """Of a workload's pods that are at the place."""
-    if not place.startswith("Node/"):
-        return float(name == place)
+def _pod_fraction_at(case: Case, name: str, location: str) -> float:
+    """Return the fraction of the workload's pods at the location."""
+    if not location.startswith("Node/"):
+        return float(name == location)
     workload = case.by_ref.get(name)
     nodes = [f"Node/{fields.text(pod, 'spec', 'nodeName')}" for pod in workload.living] if workload is not None else []
-    return nodes.count(place) / len(nodes) if nodes else 0.0
+    return nodes.count(location) / len(nodes) if nodes else 0.0
 
 
-def _cosine(one: _Array, other: _Array) -> float:
-    length = float(np.linalg.norm(one) * np.linalg.norm(other))
-    return float(one @ other) / length if length else 0.0
+def _cosine_similarity(left: _Array, right: _Array) -> float:
+    length = float(np.linalg.norm(left) * np.linalg.norm(right))
+    return float(left @ right) / length if length else 0.0

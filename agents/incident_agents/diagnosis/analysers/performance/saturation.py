@@ -1,4 +1,4 @@
-"""CPU and disk: a workload or a node uses all that it has, or is throttled, compared with its own history."""
+"""A workload or node saturates its CPU or disk, or is throttled, compared with its baseline."""
 
 from __future__ import annotations
 
@@ -26,196 +26,226 @@ QUESTION = Question(
     needs=Needs(measures=(Measure.CPU,)),
 )
 
-_TIMES, _CORES, _THROTTLED = 2.5, 0.05, 0.15
-_NODE_BUSY = 85.0
-_ONLY_ALERTED = 10
-"""Less, when an alert is all that there is: that of throttling fires about many who do well."""
-_NEAR = 0.8
-"""Of its limit: the kernel takes no CPU from who stays below, as far as minutes tell."""
-_NOT_SHORT = 46
-_LIMIT = ("resources", "limits", "cpu")
-_ASKED_AGAIN = 46
-"""Its callers get no more requests, and all of them wait: who gives up asks again."""
-_NAMED = 5
-_NOTABLE = 0.25
-"""As the CPUThrottlingHigh alert of the Kubernetes mixin."""
-_MUCH = 0.5
-"""Cores that programs use for a while after their start."""
+_MIN_RISE_FACTOR, _MIN_INCREASE_CORES, _MIN_THROTTLING_INCREASE = 2.5, 0.05, 0.15
+_NODE_BUSY_PERCENT = 85.0
+_ALERT_ONLY_PENALTY = 10
+"""Subtracted when an alert is the only evidence. Throttling alerts often fire for healthy workloads."""
+_NEAR_LIMIT_RATIO = 0.8
+"""Fraction of the CPU limit below which usage, averaged over minutes, does not indicate throttling."""
+_BENIGN_CONFIDENCE = 46
+_CPU_LIMIT_PATH = ("resources", "limits", "cpu")
+_RETRY_CONFIDENCE = 46
+"""Confidence cap when all callers are slow at an unchanged request rate, so the surge is probably retries."""
+_MAX_LISTED_NAMES = 5
+_HIGH_THROTTLED_RATIO = 0.25
+"""The threshold of the Kubernetes mixin's CPUThrottlingHigh alert."""
+_MAX_STARTUP_CORES = 0.5
+"""CPU usage that is normal shortly after startup."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and node whose CPU or load rose."""
+    """Yield a finding for each workload and node whose CPU usage or load increased."""
     by_subject = grouped(movements(case), lambda movement: movement.subject)
-    for subject, moved in by_subject.items():
+    for subject, metrics in by_subject.items():
         if subject.startswith("Node/"):
-            yield from _node(case, subject, moved)
+            yield from _check_node(case, subject, metrics)
         else:
-            yield from _workload(case, subject, moved)
-    yield from _surging(case, surges(case), by_subject)
+            yield from _check_workload(case, subject, metrics)
+    yield from _check_surges(case, surges(case), by_subject)
 
 
-def _workload(case: Case, subject: str, moved: list[Movement]) -> Iterator[Finding]:
+def _check_workload(case: Case, subject: str, metrics: list[Movement]) -> Iterator[Finding]:
     workload = case.by_ref.get(subject)
     if workload is None:
         return
-    cpu = [m for m in moved if m.measure is Measure.CPU and _up(m, _TIMES, _CORES)]
-    throttled = [m for m in moved if m.measure is Measure.THROTTLING and _up(m, _TIMES, _THROTTLED)]
+    cpu = [m for m in metrics if m.measure is Measure.CPU and _has_risen(m, _MIN_RISE_FACTOR, _MIN_INCREASE_CORES)]
+    throttled = [
+        m
+        for m in metrics
+        if m.measure is Measure.THROTTLING and _has_risen(m, _MIN_RISE_FACTOR, _MIN_THROTTLING_INCREASE)
+    ]
     if not cpu and not throttled:
         return
-    slow = [m for m in moved if m.measure is Measure.LATENCY and _late(m)]
+    slow = [m for m in metrics if m.measure is Measure.LATENCY and _has_latency_risen(m)]
     measured = any(not m.alerted for m in cpu + throttled)
-    idle = has_room(workload, cpu) if not throttled else ""
-    if not (idle or throttled or slow) and all(is_new(workload, m) and m.peak < _MUCH for m in cpu):
-        idle = ", as after every start"
-    if not (idle or cpu or slow) and _harmless(moved, throttled):
-        idle = ", and its requests take no longer than before"
-    if not (idle or throttled or slow) and _unnoticed(case, workload):
-        idle = ", and nobody who calls it waits longer than before"
-    if not idle and workload.kind in ("Job", "CronJob") and workload.ref not in case.target_refs:
-        idle = ", as batch jobs may"
-    if not idle and all(_replaced(workload, m, moved) for m in cpu + throttled):
-        idle = ", in a pod that has been replaced since"
-    if not (idle or explains(case, subject)):
-        idle = ", which does not explain who is slow"
+    benign_reason = has_room(workload, cpu) if not throttled else ""
+    if not (benign_reason or throttled or slow) and all(
+        is_new(workload, m) and m.peak < _MAX_STARTUP_CORES for m in cpu
+    ):
+        benign_reason = ", which is normal after startup"
+    if not (benign_reason or cpu or slow) and _is_throttling_harmless(metrics, throttled):
+        benign_reason = ", but its latency has not increased"
+    if not (benign_reason or throttled or slow) and _are_callers_unaffected(case, workload):
+        benign_reason = ", but its callers' latency has not increased"
+    if not benign_reason and workload.kind in ("Job", "CronJob") and workload.ref not in case.target_refs:
+        benign_reason = ", which is normal for a batch job"
+    if not benign_reason and all(_is_from_replaced_pod(workload, m, metrics) for m in cpu + throttled):
+        benign_reason = ", in a pod that has since been replaced"
+    if not (benign_reason or explains(case, subject)):
+        benign_reason = ", which does not explain the slow workloads"
     confidence = 70 + (12 if cpu and throttled else 0) + (6 if slow else 0) + (4 if measured else 0)
     top = max((m for m in cpu or throttled), key=lambda m: m.rose)
     if top.before is None and not slow:
-        confidence -= _ONLY_ALERTED
-    risen = "its CPU use" if cpu else "the share of periods in which it is throttled"
-    words = f"{risen} rose from {top.before:.3g} to {top.after:.3g}" if top.before is not None else "an alert says so"
+        confidence -= _ALERT_ONLY_PENALTY
+    metric_label = "its CPU usage" if cpu else "its fraction of throttled periods"
+    detail = (
+        f"{metric_label} rose from {top.before:.3g} to {top.after:.3g}"
+        if top.before is not None
+        else "reported by an alert"
+    )
     cited = [m.citation for m in sorted(cpu + throttled + slow, key=lambda m: m.alerted)]
     facts = {"usage": f"{top.after:.3g}", "baseline": f"{top.before:.3g}"} if top.before is not None else {}
-    # One slow statement is why a database works so much.
+    # A single slow query can be the reason for a database's CPU usage.
     statement = {only_statement(workload)} if slow_statements(case, workload).one else set()
-    short = "uses more CPU than before" if idle else f"is short of CPU{' and throttled' if throttled else ''}"
+    problem = (
+        "uses more CPU than before" if benign_reason else f"is short of CPU{' and throttled' if throttled else ''}"
+    )
     yield of_workload(
         Cause.CPU_SATURATED,
         workload,
         list(workload.ready[:1]),
-        confidence=min(confidence, _NOT_SHORT) if idle else confidence,
-        summary=f"{workload.ref} {short}: {words}{idle}",
+        confidence=min(confidence, _BENIGN_CONFIDENCE) if benign_reason else confidence,
+        summary=f"{workload.ref} {problem}: {detail}{benign_reason}",
         evidence=cited,
         facts=facts,
         depends_on=statement,
     )
 
 
-def _surging(case: Case, found: Sequence[Surge], by_subject: Mapping[str, Sequence[Movement]]) -> Iterator[Finding]:
-    """More requests are no trouble, as long as nobody whom they reach is short of anything or late.
+def _check_surges(
+    case: Case, candidates: Sequence[Surge], by_subject: Mapping[str, Sequence[Movement]]
+) -> Iterator[Finding]:
+    """Yield a finding if a traffic surge overloads or slows a workload that it reaches.
 
-    They are told where they come in; where that is in many places, at who keeps up worst.
+    The finding is about the entry point or, if there are several, the most overloaded workload.
     """
-    troubled = [(surge, strained) for surge in found if (strained := _strained(surge, by_subject))]
-    if not troubled:
+    harmful = [(surge, overload) for surge in candidates if (overload := _find_overload_metrics(surge, by_subject))]
+    if not harmful:
         return
-    surge = max((one for one, _ in troubled), key=lambda one: one.requests.rose)
-    moved, strained = surge.requests, list({id(m): m for _, some in troubled for m in some}.values())
-    worst = case.by_ref.get(max(strained, key=lambda m: (m.measure is Measure.THROTTLING, m.after, m.rose)).subject)
-    workload = surge.workload if len(troubled) == 1 or worst is None else worst
-    names = sorted({m.subject.rsplit("/", 1)[-1] for m in strained})
-    more = f" and {len(names) - _NAMED} more" if len(names) > _NAMED else ""
-    said = f"{surge.workload.ref} gets {moved.rose:.1f} times its usual requests, and {', '.join(names[:_NAMED])}{more}"
+    surge = max((candidate for candidate, _ in harmful), key=lambda candidate: candidate.requests.rose)
+    request_rate, overload = surge.requests, list({id(m): m for _, metrics in harmful for m in metrics}.values())
+    worst = case.by_ref.get(max(overload, key=lambda m: (m.measure is Measure.THROTTLING, m.after, m.rose)).subject)
+    workload = surge.workload if len(harmful) == 1 or worst is None else worst
+    names = sorted({m.subject.rsplit("/", 1)[-1] for m in overload})
+    more = f" and {len(names) - _MAX_LISTED_NAMES} more" if len(names) > _MAX_LISTED_NAMES else ""
+    description = (
+        f"{surge.workload.ref} gets {request_rate.rose:.1f} times its usual requests, and "
+        f"{', '.join(names[:_MAX_LISTED_NAMES])}{more}"
+    )
     if workload is not surge.workload:
-        said = f"{len(troubled)} workloads get up to {moved.rose:.1f} times their usual requests, and {workload.ref}"
-    confidence = 72 + (8 if moved.rose >= _TIMES else 0)
-    confidence += 6 if any(m.subject == workload.ref for m in strained) else 0
-    late = {ref for ref, moves in by_subject.items() if any(m.measure is Measure.LATENCY and _late(m) for m in moves)}
-    if surge.asking and surge.asking <= late:
-        confidence = min(confidence, _ASKED_AGAIN)
+        description = (
+            f"{len(harmful)} workloads get up to {request_rate.rose:.1f} times their usual requests, and {workload.ref}"
+        )
+    confidence = 72 + (8 if request_rate.rose >= _MIN_RISE_FACTOR else 0)
+    confidence += 6 if any(m.subject == workload.ref for m in overload) else 0
+    slow_refs = {
+        ref
+        for ref, moves in by_subject.items()
+        if any(m.measure is Measure.LATENCY and _has_latency_risen(m) for m in moves)
+    }
+    if surge.asking and surge.asking <= slow_refs:
+        confidence = min(confidence, _RETRY_CONFIDENCE)
     yield of_workload(
         Cause.TRAFFIC_SURGE,
         workload,
         list(workload.ready[:1]),
         confidence=confidence,
-        summary=f"{said} cannot keep up",
-        evidence=[moved.citation, *(m.citation for m in sorted(strained, key=lambda m: -m.rose)[:3])],
-        facts={"rate": f"{moved.after:.3g}", "baseline": f"{moved.before:.3g}"},
-        about=frozenset[str]().union(*(one.reached for one, _ in troubled)),
-        depends_on=frozenset[str]().union(*(one.asking for one, _ in troubled)),
+        summary=f"{description} cannot keep up",
+        evidence=[request_rate.citation, *(m.citation for m in sorted(overload, key=lambda m: -m.rose)[:3])],
+        facts={"rate": f"{request_rate.after:.3g}", "baseline": f"{request_rate.before:.3g}"},
+        about=frozenset[str]().union(*(candidate.reached for candidate, _ in harmful)),
+        depends_on=frozenset[str]().union(*(candidate.asking for candidate, _ in harmful)),
     )
 
 
-def _strained(surge: Surge, by_subject: Mapping[str, Sequence[Movement]]) -> list[Movement]:
+def _find_overload_metrics(surge: Surge, by_subject: Mapping[str, Sequence[Movement]]) -> list[Movement]:
     return [
-        m for ref in surge.reached for m in by_subject.get(ref, ()) if _strains(m) and not _older(m, surge.requests)
+        m
+        for ref in surge.reached
+        for m in by_subject.get(ref, ())
+        if _shows_overload(m) and not _predates_surge(m, surge.requests)
     ]
 
 
-def _strains(moved: Movement) -> bool:
-    if moved.measure is Measure.LATENCY:
-        return _late(moved)
-    least = {Measure.THROTTLING: _THROTTLED, Measure.CPU: _CORES}.get(moved.measure)
-    return least is not None and _up(moved, 2.0, least)
+def _shows_overload(metric: Movement) -> bool:
+    if metric.measure is Measure.LATENCY:
+        return _has_latency_risen(metric)
+    min_increase = {Measure.THROTTLING: _MIN_THROTTLING_INCREASE, Measure.CPU: _MIN_INCREASE_CORES}.get(metric.measure)
+    return min_increase is not None and _has_risen(metric, 2.0, min_increase)
 
 
-def _late(moved: Movement) -> bool:
-    return _up(moved, 2.0, 5.0)
+def _has_latency_risen(metric: Movement) -> bool:
+    return _has_risen(metric, 2.0, 5.0)
 
 
-def _older(trouble: Movement, requests: Movement) -> bool:
-    """Whether it was there before: who waits too long asks again."""
-    was, begun = trouble.change, requests.change
-    return was is not None and begun is not None and was.latest < begun.earliest
+def _predates_surge(symptom: Movement, requests: Movement) -> bool:
+    """Return True if the symptom began before the request rate rose, which suggests retries."""
+    symptom_change, rate_change = symptom.change, requests.change
+    return symptom_change is not None and rate_change is not None and symptom_change.latest < rate_change.earliest
 
 
-def _replaced(workload: Workload, one: Movement, moved: list[Movement]) -> bool:
-    """Whether all present pods came after it had risen, and are measured to have less than half of it."""
-    if one.since is None or not workload.living:
+def _is_from_replaced_pod(workload: Workload, increase: Movement, metrics: list[Movement]) -> bool:
+    """Return True if all current pods were created after the increase and measure less than half its level."""
+    if increase.since is None or not workload.living:
         return False
-    made = {fields.name(pod): fields.created(pod) for pod in workload.living}
-    now = [m for m in moved if m.name == one.name and m.points and m.labels.get("pod") in made]
-    later = all(at is not None and at.timestamp() > one.since for at in made.values())
-    return later and {m.labels["pod"] for m in now} == made.keys() and all(m.points[-1][1] < one.after / 2 for m in now)
+    created_at = {fields.name(pod): fields.created(pod) for pod in workload.living}
+    current = [m for m in metrics if m.name == increase.name and m.points and m.labels.get("pod") in created_at]
+    later = all(at is not None and at.timestamp() > increase.since for at in created_at.values())
+    return (
+        later
+        and {m.labels["pod"] for m in current} == created_at.keys()
+        and all(m.points[-1][1] < increase.after / 2 for m in current)
+    )
 
 
-def _harmless(moved: list[Movement], throttled: list[Movement]) -> bool:
-    """A little throttling, of which nobody who asks it notices anything: its latency is measured."""
-    timed = any(m.measure is Measure.LATENCY and not m.alerted for m in moved)
-    return timed and all(not m.alerted and m.after < _NOTABLE for m in throttled)
+def _is_throttling_harmless(metrics: list[Movement], throttled: list[Movement]) -> bool:
+    """Return True if throttling is mild and latency is measured, so that any impact would be visible."""
+    has_latency = any(m.measure is Measure.LATENCY and not m.alerted for m in metrics)
+    return has_latency and all(not m.alerted and m.after < _HIGH_THROTTLED_RATIO for m in throttled)
 
 
-def _unnoticed(case: Case, workload: Workload) -> bool:
-    """Whether the latency of some who call it is measured, and none of them is late."""
-    callers = {ref for ref, called in calls(case).items() if workload.ref in called}
-    timed = [m for m in movements(case) if m.measure is Measure.LATENCY and m.subject in callers]
-    return any(not m.alerted for m in timed) and not any(_late(m) for m in timed)
+def _are_callers_unaffected(case: Case, workload: Workload) -> bool:
+    """Return True if the workload's callers have latency metrics and none has increased."""
+    callers = {ref for ref, callees in calls(case).items() if workload.ref in callees}
+    latencies = [m for m in movements(case) if m.measure is Measure.LATENCY and m.subject in callers]
+    return any(not m.alerted for m in latencies) and not any(_has_latency_risen(m) for m in latencies)
 
 
 def has_room(workload: Workload, cpu: list[Movement]) -> str:
-    """In words, when all that its CPU was measured to use is far below what it may use."""
+    """Return a summary clause if peak CPU usage is well below the limit, otherwise an empty string."""
     limits = [
-        sum(float(fields.quantity(c, *_LIMIT) or inf) for c in fields.items(pod, "spec", "containers"))
+        sum(float(fields.quantity(c, *_CPU_LIMIT_PATH) or inf) for c in fields.items(pod, "spec", "containers"))
         for pod in workload.living
     ]
-    # What a new pod uses is told too low until it has run for as long as rates are taken over.
-    used = [m for m in cpu if not m.alerted and not is_new(workload, m) and not _OF_WHOLE.search(m.name)]
+    # A new pod's usage is underreported until it has run for a full rate window.
+    used = [m for m in cpu if not m.alerted and not is_new(workload, m) and not _RELATIVE_METRIC.search(m.name)]
     peak = max((m.peak for m in used), default=None)
-    if not limits or peak is None or min(limits) == inf or peak >= _NEAR * min(limits):
+    if not limits or peak is None or min(limits) == inf or peak >= _NEAR_LIMIT_RATIO * min(limits):
         return ""
     return f", which is {peak / min(limits):.0%} of its limit"
 
 
-_OF_WHOLE = re.compile(r"process_cpu_usage|utili[sz]ation|percent|pct", re.IGNORECASE)
-"""Names of shares, of a node or of what a runtime takes for one, which no limit in cores is compared with."""
+_RELATIVE_METRIC = re.compile(r"process_cpu_usage|utili[sz]ation|percent|pct", re.IGNORECASE)
+"""Names of metrics that are ratios or percentages and cannot be compared with a limit in cores."""
 
 
-def _up(moved: Movement, times: float, by: float) -> bool:
-    return moved.alerted or (moved.rose >= times and moved.by >= by)
+def _has_risen(metric: Movement, min_factor: float, min_increase: float) -> bool:
+    return metric.alerted or (metric.rose >= min_factor and metric.by >= min_increase)
 
 
-def _node(case: Case, subject: str, moved: list[Movement]) -> Iterator[Finding]:
-    """A node's CPU in per cent of all its cores, its disks in per cent or as a ratio."""
+def _check_node(case: Case, subject: str, metrics: list[Movement]) -> Iterator[Finding]:
+    """Yield findings for a node's saturated CPU (percent of all cores) or disks (percent or ratio)."""
     node = case.find(kinds.NODE, "", subject.removeprefix("Node/"))
     causes = {Measure.CPU: Cause.CPU_SATURATED, Measure.DISK: Cause.DISK_SATURATED}
-    for m in moved:
-        busy = m.after >= _NODE_BUSY or (m.measure is Measure.DISK and 0.9 <= m.after <= 1.0)
+    for m in metrics:
+        busy = m.after >= _NODE_BUSY_PERCENT or (m.measure is Measure.DISK and 0.9 <= m.after <= 1.0)
         if node is None or m.measure not in causes or m.before is None or not busy or m.rose < 1.3:
             continue
         yield of_object(
             causes[m.measure],
             node,
             confidence=76,
-            summary=f"node {fields.name(node)} is busy: {m.name} is {m.after:.3g}, {m.before:.3g} before",
+            summary=f"node {fields.name(node)} is busy: {m.name} is {m.after:.3g}, up from {m.before:.3g}",
             evidence=(m.citation,),
             facts={"node": fields.name(node), "usage": f"{m.after:.3g}", "baseline": f"{m.before:.3g}"},
             about=map(case.workload_of, on_node(case, node)),

@@ -1,4 +1,4 @@
-"""Who is slow, and what would explain it: each place (``delays``) where something may be wrong, by how well it fits."""
+"""Ranking of candidate fault locations (see ``suspects``) by how well they explain the slow workloads."""
 
 from __future__ import annotations
 
@@ -11,92 +11,99 @@ from incident_agents.diagnosis.case import Case, once
 from incident_agents.diagnosis.metrics.measures import Measure
 from incident_agents.diagnosis.metrics.movements import Movement, movements
 
-_SEEN = 2.5
-"""What it adds to the fit of a place that packets are seen to be lost there."""
-_RARER = 0.1
-"""Of two places that explain it equally well the smaller one is likelier."""
-_MEDIAN = 3.0
-"""What ten times slower requests add to the fit of their place, and take from one that does not explain them."""
-_UNLIKE = 30.0
-"""What it takes from the fit of a place that others would be later by than they are."""
-_WHO_ALONE = 0.4
-"""What the fit of who is late weighs where it is known by how much."""
-_AS_GOOD = 15.0
-"""How much worse a place may fit where somebody has too much to do: a delay is inferred, his CPU is measured."""
+_PACKET_LOSS_BONUS = 2.5
+"""Added to the fit of the location with the worst measured packet loss."""
+_NODE_PENALTY = 0.1
+"""Breaks ties between a workload and a node in favour of the workload."""
+_SLOWDOWN_WEIGHT = 3.0
+"""Per tenfold slowdown: added to the fit of its location, and subtracted from locations that do not explain it."""
+_MISMATCH_WEIGHT = 30.0
+"""Weight of the mismatch between predicted and observed latency increases."""
+_PATTERN_WEIGHT = 0.4
+"""Weight of the slow/not-slow pattern when the size of the increases is also known."""
+_MAX_FIT_GAP = 15.0
+"""How far an overloaded workload may trail the best fit. CPU usage is measured; network delay is only inferred."""
 
 
 @once
 def weighed(case: Case) -> list[tuple[float, Place]]:
-    """The best one first; none when nobody is slow."""
-    moved = movements(case)
-    slow, lost, steep = slow_ones(moved), lossy(moved), _steepness(moved)
+    """Return the candidate locations with their fit, best first. Empty if no workload is slow."""
+    metrics = movements(case)
+    slow, losses, slowdowns = slow_ones(metrics), lossy(metrics), _log_slowdowns(metrics)
     if not slow:
         return []
     graph = requests(case)
-    worst = max(lost, key=lambda ref: lost[ref].peak, default="")
-    fitted = list(places(case, graph, frozenset(slow), _timed(moved) & graph.keys(), touched(moved)))
-    alike = likeness(case, graph, _later(moved), [place for _, place in fitted])
-    found = []
-    for (fit, place), like in zip(fitted, alike, strict=True):
-        # Whom a workload asks now and then is not always late for it; a node holds up all that crosses its border.
-        told = place.reached if place.ref.startswith("Node/") else place.hit | place.above | place.likely
-        left_open = sum(steep.get(ref, 0.0) for ref in slow.keys() - told)
-        seen = _SEEN if place.ref == worst else 0.0
-        if like is not None:
-            fit = _WHO_ALONE * fit - _UNLIKE * (1 - like)
-        found.append((fit + seen + _MEDIAN * (_steepest(steep, place, graph) - left_open), place))
-    return sorted(found, key=lambda one: -one[0])
+    worst = max(losses, key=lambda ref: losses[ref].peak, default="")
+    fitted = list(places(case, graph, frozenset(slow), _observable_workloads(metrics) & graph.keys(), touched(metrics)))
+    similarities = likeness(case, graph, _latency_increases(metrics), [location for _, location in fitted])
+    ranked = []
+    for (fit, location), similarity in zip(fitted, similarities, strict=True):
+        # A workload's occasional callees are not always slowed, but a node delays all traffic in and out.
+        explained = (
+            location.reached if location.ref.startswith("Node/") else location.hit | location.above | location.likely
+        )
+        unexplained = sum(slowdowns.get(ref, 0.0) for ref in slow.keys() - explained)
+        loss_bonus = _PACKET_LOSS_BONUS if location.ref == worst else 0.0
+        if similarity is not None:
+            fit = _PATTERN_WEIGHT * fit - _MISMATCH_WEIGHT * (1 - similarity)
+        ranked.append(
+            (fit + loss_bonus + _SLOWDOWN_WEIGHT * (_slowdown_at(slowdowns, location, graph) - unexplained), location)
+        )
+    return sorted(ranked, key=lambda entry: -entry[0])
 
 
 def explains(case: Case, ref: str) -> bool:
-    """Whether trouble at a workload may be why others are slow; so it may when nobody is."""
+    """Return True if a fault in the workload could explain the slow workloads, or if none is slow."""
     ranked = weighed(case)
-    own = next((fit for fit, place in ranked if place.ref == ref), None)
-    if own is not None or not ranked:
-        return own is None or ranked[0][0] - own <= _AS_GOOD
-    moved, graph = movements(case), requests(case)
-    waiting = [caller for caller in slow_ones(moved) if ref in graph.get(caller, ())]
-    if ref not in _timed(moved):
-        return bool(waiting)  # a database, say
-    late = {m.subject: m.by for m in sorted(moved, key=lambda m: m.by) if m.measure is Measure.LATENCY}
-    return any(late.get(ref, 0.0) >= late.get(caller, 0.0) / 2 for caller in waiting)
+    workload_fit = next((fit for fit, location in ranked if location.ref == ref), None)
+    if workload_fit is not None or not ranked:
+        return workload_fit is None or ranked[0][0] - workload_fit <= _MAX_FIT_GAP
+    metrics, graph = movements(case), requests(case)
+    slow_callers = [caller for caller in slow_ones(metrics) if ref in graph.get(caller, ())]
+    if ref not in _observable_workloads(metrics):
+        return bool(slow_callers)  # no latency metric, for example a database
+    increases = {m.subject: m.by for m in sorted(metrics, key=lambda m: m.by) if m.measure is Measure.LATENCY}
+    return any(increases.get(ref, 0.0) >= increases.get(caller, 0.0) / 2 for caller in slow_callers)
 
 
-def _timed(moved: list[Movement]) -> frozenset[str]:
-    """Whose slowness would be seen: where latency is measured, of whom it is; else all that is known.
+def _observable_workloads(metrics: list[Movement]) -> frozenset[str]:
+    """Return the workloads with latency metrics or, if there are none, all subjects with any metric.
 
-    A latency of zero all the time is that of who speaks no HTTP: a cache, a database.
+    A constant latency of zero is ignored: it comes from non-HTTP services such as caches and databases.
     """
-    late = {m.subject for m in moved if m.measure is Measure.LATENCY and not m.alerted and m.peak > 0}
-    return frozenset(late or {m.subject for m in moved})
+    with_latency = {m.subject for m in metrics if m.measure is Measure.LATENCY and not m.alerted and m.peak > 0}
+    return frozenset(with_latency or {m.subject for m in metrics})
 
 
-def _steepness(moved: list[Movement]) -> dict[str, float]:
-    """How many times as long as before each workload's requests take, as a power of ten: the median, if that is known.
+def _log_slowdowns(metrics: list[Movement]) -> dict[str, float]:
+    """Return log10 of each workload's slowdown factor at its lowest measured quantile, ideally the median.
 
-    Of the quantiles that are measured the lowest counts: all of a workload's requests are late where packets are held
-    up at itself, and only some where it waits for somebody, or answers somebody, who is held up.
+    Network delay at the workload itself affects all its requests. Delay at a caller or dependency affects only some.
     """
-    return {ref: math.log10(max(1.0, m.rose)) for ref, m in _lowest(moved).items()}
+    return {ref: math.log10(max(1.0, m.rose)) for ref, m in _lowest_quantiles(metrics).items()}
 
 
-def _later(moved: list[Movement]) -> dict[str, float]:
-    """By how many milliseconds each workload's requests take longer than before, where that was measured."""
-    return {ref: m.by for ref, m in _lowest(moved).items() if not m.alerted and not ref.startswith("Node/")}
+def _latency_increases(metrics: list[Movement]) -> dict[str, float]:
+    """Return each workload's measured latency increase in milliseconds."""
+    return {ref: m.by for ref, m in _lowest_quantiles(metrics).items() if not m.alerted and not ref.startswith("Node/")}
 
 
-def _lowest(moved: list[Movement]) -> dict[str, Movement]:
+def _lowest_quantiles(metrics: list[Movement]) -> dict[str, Movement]:
     lowest: dict[str, Movement] = {}
-    for m in (m for m in moved if m.measure is Measure.LATENCY and m.before is not None and m.peak > 0):
+    for m in (m for m in metrics if m.measure is Measure.LATENCY and m.before is not None and m.peak > 0):
         if m.subject not in lowest or (m.alerted, m.after) < (lowest[m.subject].alerted, lowest[m.subject].after):
             lowest[m.subject] = m
     return lowest
 
 
-def _steepest(steepness: dict[str, float], place: Place, graph: dict[str, frozenset[str]]) -> float:
-    """That of the place; of who is not timed his callers'; of a node that of its pods, but for one with his own."""
-    if not steepness or place.ref in steepness:
-        return steepness.get(place.ref, 0.0)
-    if place.ref.startswith("Node/"):
-        return min(sorted(steepness.get(ref, 0.0) for ref in place.hit)[-2:], default=0.0) - _RARER
-    return max((steepness.get(c, 0.0) for c, theirs in graph.items() if place.ref in theirs), default=0.0)
+def _slowdown_at(slowdowns: dict[str, float], location: Place, graph: dict[str, frozenset[str]]) -> float:
+    """Return the location's slowdown.
+
+    An unmeasured workload takes that of its slowest caller. A node takes that of its second slowest workload, because
+    the slowest may have an unrelated problem.
+    """
+    if not slowdowns or location.ref in slowdowns:
+        return slowdowns.get(location.ref, 0.0)
+    if location.ref.startswith("Node/"):
+        return min(sorted(slowdowns.get(ref, 0.0) for ref in location.hit)[-2:], default=0.0) - _NODE_PENALTY
+    return max((slowdowns.get(c, 0.0) for c, callees in graph.items() if location.ref in callees), default=0.0)

@@ -1,7 +1,7 @@
-"""Where something would have to hold requests up, so that just those are slow who are.
+"""Candidate locations of a delay, and the workloads that each would slow down.
 
-At a workload it slows the workload, everybody above it in the calls, and what it calls itself. At a node it slows
-whoever waits for something across the node's border, and everybody above them; what stays within is not touched.
+A delay at a workload affects that workload, its upstream callers and its direct callees. A delay at a node affects
+calls that enter or leave the node, and their upstream callers, but not calls within the node.
 """
 
 from __future__ import annotations
@@ -23,26 +23,25 @@ from incident_commander.api import kinds
 from incident_commander.evidence import fields
 from incident_commander.evidence.mounts import of_environment
 
-_TIMES, _MILLISECONDS = 3.0, 40.0
-_LASTING, _FELT = 1.6, 60.0
-"""The same where the series itself changed: less is felt as well, as long as it goes on."""
-_NOTABLE = 2.0
-"""Times as long as before: an alert about less is somebody's wish."""
-_TOUCHED, _LITTLE = 1.3, 3.0
-"""Times as long, and milliseconds more, than before: few of his requests go that way."""
-_HIT = (0.87, 0.1, 0.03)
-_ABOVE = (0.6, 0.25, 0.15)
-_LIKELY = (0.75, 0.1, 0.15)
-_MAYBE = (0.45, 0.15, 0.4)
-_NEVER = (0.05, 0.05, 0.9)
-"""How likely somebody is late by much, by little and not at all: who is there, who waits for him, who gets most of his
-calls that way, who gets some, who gets none."""
-_NOT_SEEN = 0.7
-"""What it takes from the fit of a place that nobody measured how late it is itself: a cache, a database."""
+_SLOW_FACTOR, _SLOW_INCREASE_MS = 3.0, 40.0
+_SUSTAINED_FACTOR, _SUSTAINED_INCREASE_MS = 1.6, 60.0
+"""Thresholds for a series with a change point. A smaller factor matters if it is sustained."""
+_MIN_ALERT_FACTOR = 2.0
+"""An alert about a smaller slowdown reflects a strict threshold rather than a fault."""
+_SLIGHT_FACTOR, _SLIGHT_INCREASE_MS = 1.3, 3.0
+"""Thresholds for a slight slowdown, where only a few requests take the delayed path."""
+_P_DIRECT = (0.87, 0.1, 0.03)
+_P_UPSTREAM = (0.6, 0.25, 0.15)
+_P_MAIN_CALLEE = (0.75, 0.1, 0.15)
+_P_SHARED_CALLEE = (0.45, 0.15, 0.4)
+_P_UNRELATED = (0.05, 0.05, 0.9)
+"""Probabilities of a large, a small and no delay, by the workload's relation to the fault location."""
+_UNMEASURED_PENALTY = 0.7
+"""Subtracted from the fit of a location without latency metrics, such as a cache or database."""
 
 
 class Late(enum.Enum):
-    """How much of a delay reaches somebody."""
+    """The degree to which a workload is delayed."""
 
     MUCH = 0
     LITTLE = 1
@@ -51,10 +50,10 @@ class Late(enum.Enum):
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A workload or a node (its reference), and who would be slow because of it.
+    """A workload or node, and the workloads that a delay there would affect.
 
-    ``hit``: who is held up there; ``above``: who waits for them; ``likely`` and ``maybe``: whom they ask; ``untold``:
-    those of ``above`` of whom it is not known whom they call.
+    ``hit`` are delayed directly and ``above`` are their upstream callers. ``likely`` and ``maybe`` are their callees.
+    ``untold`` is the subset of ``above`` whose dependencies are unknown.
     """
 
     ref: str
@@ -66,73 +65,84 @@ class Place:
 
     @property
     def reached(self) -> frozenset[str]:
-        """All of them."""
+        """All workloads that may be affected."""
         return self.hit | self.above | self.likely | self.maybe
 
     def fit(self, late: Mapping[str, Late]) -> float:
-        """Log-likelihood of who is late and who is not.
+        """Return the log-likelihood of the observed delays given a fault at this location.
 
-        Whoever is called is late where a call is measured until its answer has left or come, and on time where only his
-        own work is: in one cluster it is either, so all the called are late, or none.
+        Callees appear slow if latency metrics include delivery of the response, but not if they cover processing only.
+        A cluster uses one convention throughout, so the better fit of the two is returned.
         """
-        answers_count = sum(math.log(self._expected(ref, called=True)[how.value]) for ref, how in late.items())
-        own_work = sum(math.log(self._expected(ref, called=False)[how.value]) for ref, how in late.items())
-        return max(answers_count, own_work)
+        with_delivery = sum(
+            math.log(self._delay_probabilities(ref, called=True)[level.value]) for ref, level in late.items()
+        )
+        processing_only = sum(
+            math.log(self._delay_probabilities(ref, called=False)[level.value]) for ref, level in late.items()
+        )
+        return max(with_delivery, processing_only)
 
-    def _expected(self, ref: str, *, called: bool) -> tuple[float, float, float]:
+    def _delay_probabilities(self, ref: str, *, called: bool) -> tuple[float, float, float]:
         if ref in self.hit:
-            return _HIT
+            return _P_DIRECT
         if ref in self.above:
-            return _ABOVE
+            return _P_UPSTREAM
         if called and ref in self.likely:
-            return _LIKELY
-        return _MAYBE if called and ref in self.maybe else _NEVER
+            return _P_MAIN_CALLEE
+        return _P_SHARED_CALLEE if called and ref in self.maybe else _P_UNRELATED
 
 
 def slow_ones(moved: list[Movement]) -> dict[str, list[Movement]]:
-    """Workloads whose requests take much longer, or fail, than before. What was measured contradicts a mere alert."""
-    found: dict[str, list[Movement]] = {}
-    timed = {m.subject for m in moved if m.measure is Measure.LATENCY and not m.alerted}
-    called = any(m.alerted for m in moved)
+    """Return the metrics of workloads with much higher latency or error rates. Measurements override alerts."""
+    slow: dict[str, list[Movement]] = {}
+    with_latency = {m.subject for m in moved if m.measure is Measure.LATENCY and not m.alerted}
+    has_alert = any(m.alerted for m in moved)
     for m in moved:
-        if m.subject.startswith("Node/") or (m.passes and not called):
+        if m.subject.startswith("Node/") or (m.passes and not has_alert):
             continue
-        little = m.before is not None and m.rose < _NOTABLE and m.by < _MILLISECONDS
-        said = m.alerted and not little and not (m.before is None and m.subject in timed)
-        much = m.rose >= _TIMES and m.by >= _MILLISECONDS
-        lasting = m.change is not None and m.rose >= _LASTING and m.by >= _FELT
-        late = m.measure is Measure.LATENCY and (said or much or lasting)
-        fails = (m.measure is Measure.SUCCESS and (m.alerted or m.by < -0.1)) or (
-            m.measure is Measure.ERRORS and (m.alerted or (m.rose >= _TIMES and m.by > 0.1))
+        negligible = m.before is not None and m.rose < _MIN_ALERT_FACTOR and m.by < _SLOW_INCREASE_MS
+        alerted = m.alerted and not negligible and not (m.before is None and m.subject in with_latency)
+        severe = m.rose >= _SLOW_FACTOR and m.by >= _SLOW_INCREASE_MS
+        sustained = m.change is not None and m.rose >= _SUSTAINED_FACTOR and m.by >= _SUSTAINED_INCREASE_MS
+        is_slow = m.measure is Measure.LATENCY and (alerted or severe or sustained)
+        is_failing = (m.measure is Measure.SUCCESS and (m.alerted or m.by < -0.1)) or (
+            m.measure is Measure.ERRORS and (m.alerted or (m.rose >= _SLOW_FACTOR and m.by > 0.1))
         )
-        if late or fails:
-            found.setdefault(m.subject, []).append(m)
-    return found
+        if is_slow or is_failing:
+            slow.setdefault(m.subject, []).append(m)
+    return slow
 
 
 def touched(moved: list[Movement]) -> frozenset[str]:
-    """Workloads whose requests take a little longer than before."""
+    """Return the workloads whose latency increased at least slightly."""
     return frozenset(
         m.subject
         for m in moved
-        if m.measure is Measure.LATENCY and m.change is not None and m.rose >= _TOUCHED and m.by >= _LITTLE
+        if m.measure is Measure.LATENCY
+        and m.change is not None
+        and m.rose >= _SLIGHT_FACTOR
+        and m.by >= _SLIGHT_INCREASE_MS
     )
 
 
 def requests(case: Case) -> dict[str, frozenset[str]]:
-    """Who calls whom and waits for it: a replica follows its primary, and answers meanwhile.
+    """Return the call graph restricted to calls that requests wait for.
 
-    Nor does a request wait for a registry of services or for who collects traces: they are asked aside.
+    Database replication, service discovery and telemetry run in the background and are excluded.
     """
-    kinds_ = {w.ref: stores.kind_of(w) for w in case.workloads}
-    aside = {w.ref for w in case.workloads if _ASIDE.search(w.image)}
+    store_kinds = {w.ref: stores.kind_of(w) for w in case.workloads}
+    background = {w.ref for w in case.workloads if _BACKGROUND_SERVICE.search(w.image)}
     return {
-        ref: frozenset(one for one in called - aside if not kinds_.get(ref) or kinds_.get(one) != kinds_[ref])
-        for ref, called in calls(case).items()
+        ref: frozenset(
+            callee
+            for callee in callees - background
+            if not store_kinds.get(ref) or store_kinds.get(callee) != store_kinds[ref]
+        )
+        for ref, callees in calls(case).items()
     }
 
 
-_ASIDE = re.compile(
+_BACKGROUND_SERVICE = re.compile(
     r"\b(?:consul|eureka|nacos|zookeeper|etcd|apollo|config-?server|discovery-?server"
     r"|jaeger|zipkin|tempo|otel|opentelemetry|skywalking|statsd|prometheus|fluent-?(?:d|bit)|vector|loki)\b",
     re.IGNORECASE,
@@ -142,82 +152,100 @@ _ASIDE = re.compile(
 def places(
     case: Case, graph: dict[str, frozenset[str]], slow: frozenset[str], measured: frozenset[str], little: frozenset[str]
 ) -> Iterator[tuple[float, Place]]:
-    """Every place, with how well it fits.
+    """Yield the fit of each candidate location, with the location.
 
-    ``graph``: who waits for whom; ``measured``: whose slowness would be seen; ``little``: who is late by little.
+    ``graph`` holds the blocking calls, ``measured`` the workloads whose latency is observable, and ``little`` those
+    that are only slightly slower.
     """
-    everybody = measured | slow
-    late = {ref: Late.MUCH if ref in slow else Late.LITTLE if ref in little else Late.NOT for ref in everybody}
-    # Where only alerts speak, who is silent is well.
-    called = frozenset[str]().union(*(graph.get(ref, frozenset()) for ref in slow)) if measured - slow else frozenset()
+    observed = measured | slow
+    delays = {ref: Late.MUCH if ref in slow else Late.LITTLE if ref in little else Late.NOT for ref in observed}
+    # If alerts are the only data, a workload without an alert is assumed healthy.
+    callees = frozenset[str]().union(*(graph.get(ref, frozenset()) for ref in slow)) if measured - slow else frozenset()
     running = {workload.ref for workload in case.workloads if workload.living}
     serving = {ref for ref in running if not stores.kind_of(case.by_ref[ref])}
-    silent = {ref for ref in slow & serving if not graph.get(ref, frozenset()) & serving}
-    untold = frozenset(ref for ref in silent if _keeps_to_itself(case, case.by_ref[ref]))
+    leaves = {ref for ref in slow & serving if not graph.get(ref, frozenset()) & serving}
+    opaque = frozenset(ref for ref in leaves if _may_have_hidden_dependencies(case, case.by_ref[ref]))
     for ref in graph:
-        if ref in running and (ref in slow or ref in called - everybody):
-            made = at_workload(ref, graph, untold)
-            yield made.fit(late) - (0.0 if ref in slow else _NOT_SEEN), made
+        if ref in running and (ref in slow or ref in callees - observed):
+            location = at_workload(ref, graph, opaque)
+            yield location.fit(delays) - (0.0 if ref in slow else _UNMEASURED_PENALTY), location
     nodes = known(case)
-    for node in nodes if len(nodes) > 1 else ():  # all that runs is on the only one, slow or not
-        here = placed(case).get(f"Node/{fields.name(node)}", set())
-        if here & slow:
-            made = at_node(f"Node/{fields.name(node)}", graph, here)
-            yield made.fit(late), made
+    for node in nodes if len(nodes) > 1 else ():  # in a single-node cluster there is nothing to compare
+        hosted = placed(case).get(f"Node/{fields.name(node)}", set())
+        if hosted & slow:
+            location = at_node(f"Node/{fields.name(node)}", graph, hosted)
+            yield location.fit(delays), location
 
 
-def _keeps_to_itself(case: Case, workload: Workload) -> bool:
-    """Whether whom it calls may stand where nobody reads it: in a Secret, or in a registry of services."""
-    registries = {w.ref for w in case.workloads if _ASIDE.search(w.image)}
+def _may_have_hidden_dependencies(case: Case, workload: Workload) -> bool:
+    """Return True if the workload may get dependency addresses from a Secret or service registry, which are not
+    read.
+    """
+    registries = {w.ref for w in case.workloads if _BACKGROUND_SERVICE.search(w.image)}
     specs = fields.items(workload.living[0], "spec", "containers")
     secret = any(use.kind is kinds.SECRET for spec in specs for use in of_environment(spec))
     return secret or bool(calls(case).get(workload.ref, frozenset()) & registries)
 
 
 def at_workload(ref: str, graph: dict[str, frozenset[str]], untold: frozenset[str] = frozenset()) -> Place:
-    """Those that only it calls get all their calls late; so does nearly everybody whom the entry calls.
+    """Predict the impact of a delay at a workload.
 
-    ``untold``: who is late, and may call anybody: his addresses stand in a registry, a Secret or his program.
+    A callee is likely affected if this workload is its only caller or an entry point. ``untold`` lists slow workloads
+    that could call anything because their addresses are in a registry, a Secret or code.
     """
-    callers = {called: {c for c, theirs in graph.items() if called in theirs} for called in graph[ref]}
-    entry = not above(graph, ref)
-    likely = frozenset(called for called, theirs in callers.items() if entry or theirs == {ref})
-    known = above(graph, ref)
-    waiting = untold - below(graph, ref) - known - {ref}
-    return Place(ref, frozenset({ref}), known | waiting, likely, graph[ref] - likely, waiting)
+    callers = {callee: {c for c, callees in graph.items() if callee in callees} for callee in graph[ref]}
+    is_entry_point = not above(graph, ref)
+    likely = frozenset(callee for callee, its_callers in callers.items() if is_entry_point or its_callers == {ref})
+    upstream = above(graph, ref)
+    possible_callers = untold - below(graph, ref) - upstream - {ref}
+    return Place(ref, frozenset({ref}), upstream | possible_callers, likely, graph[ref] - likely, possible_callers)
 
 
 def at_node(ref: str, graph: dict[str, frozenset[str]], here: set[str]) -> Place:
-    """Late is what crosses the node's border: for who waits for it, and for all above him.
+    """Predict the impact of a delay at a node.
 
-    What is measured of the called one, too, where it is on the node: its answers leave late.
+    Calls that enter or leave the node delay the caller and everything upstream. A callee on the node also appears slow
+    because its responses are delayed.
     """
     crossing = {
-        caller: {one for one in called if (one in here) != (caller in here)} for caller, called in graph.items()
+        caller: {callee for callee in called if (callee in here) != (caller in here)}
+        for caller, called in graph.items()
     }
     called = frozenset[str]().union(*graph.values())
-    inside = frozenset[str]().union(*(theirs - crossing[caller] for caller, theirs in graph.items()))
+    inside = frozenset[str]().union(*(callees - crossing[caller] for caller, callees in graph.items()))
     maybe = frozenset[str]().union(*crossing.values())
-    hit = {caller for caller, late in crossing.items() if late} | (here & maybe - inside) | here - called
-    waiting = frozenset[str]().union(*(above(graph, workload) for workload in hit)) - hit
-    likely = here & maybe - hit - waiting
-    return Place(ref, frozenset(hit), waiting, frozenset(likely), maybe - hit - waiting - likely)
+    hit = (
+        {caller for caller, remote_callees in crossing.items() if remote_callees}
+        | (here & maybe - inside)
+        | here - called
+    )
+    upstream = frozenset[str]().union(*(above(graph, workload) for workload in hit)) - hit
+    likely = here & maybe - hit - upstream
+    return Place(ref, frozenset(hit), upstream, frozenset(likely), maybe - hit - upstream - likely)
 
 
-_HELD_BACK, _RISEN = 0.25, 2.5
-_EARLIER = 300.0
-"""Seconds of a series that show how it was before."""
+_MIN_THROTTLED_RATIO, _THROTTLING_RISE_FACTOR = 0.25, 2.5
+_MIN_BASELINE_SECONDS = 300.0
+"""Length of history before the slowdown that establishes a baseline."""
 
 
 def slow_and_throttled(moved: list[Movement]) -> frozenset[str]:
-    """Who is late, and much throttled for as long as that was measured: new pods have no history to rise from.
+    """Return the slow workloads that were heavily throttled throughout their series, as new pods have no baseline.
 
-    Not who was throttled as much while he was fast.
+    Workloads that were equally throttled while still fast are excluded.
     """
-    slow, found = slow_ones(moved), set[str]()
-    for held in moved:
-        if held.measure is Measure.THROTTLING and held.points and held.after >= _HELD_BACK and held.rose < _RISEN:
-            late = [m for m in slow.get(held.subject, ()) if m.measure is Measure.LATENCY]
-            if late and not any(m.change is not None and held.points[0][0] < m.change.at - _EARLIER for m in late):
-                found.add(held.subject)
-    return frozenset(found)
+    slow, refs = slow_ones(moved), set[str]()
+    for throttling in moved:
+        if (
+            throttling.measure is Measure.THROTTLING
+            and throttling.points
+            and throttling.after >= _MIN_THROTTLED_RATIO
+            and throttling.rose < _THROTTLING_RISE_FACTOR
+        ):
+            latencies = [m for m in slow.get(throttling.subject, ()) if m.measure is Measure.LATENCY]
+            if latencies and not any(
+                m.change is not None and throttling.points[0][0] < m.change.at - _MIN_BASELINE_SECONDS
+                for m in latencies
+            ):
+                refs.add(throttling.subject)
+    return frozenset(refs)

@@ -1,4 +1,4 @@
-"""A VerticalPodAutoscaler recommends more than a container may have, cannot recommend, or evicts again and again."""
+"""A VerticalPodAutoscaler recommends more than a container's limit, has no recommendation, or evicts repeatedly."""
 
 from __future__ import annotations
 
@@ -22,90 +22,94 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.VERTICAL_POD_AUTOSCALER,), events=True),
 )
 
-_BROKEN = ("NoPodsMatched", "ConfigUnsupported", "FetchingHistory")
-"""Conditions that are bad when they are True; RecommendationProvided when it is False."""
-_EVICTIONS = 3
-_APPLIES = ("", "Auto", "Recreate", "InPlaceOrRecreate", "InPlace")
-"""Modes in which pods are changed; Initial and Off only recommend to those that run."""
+_FAILURE_CONDITIONS = ("NoPodsMatched", "ConfigUnsupported", "FetchingHistory")
+"""Conditions that indicate a problem when True. RecommendationProvided indicates one when False."""
+_MIN_EVICTIONS = 3
+_UPDATING_MODES = ("", "Auto", "Recreate", "InPlaceOrRecreate", "InPlace")
+"""Update modes that change running pods, unlike Initial and Off."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """Of each VPA what it cannot do, and the containers that need more than they may have."""
+    """Yield findings for malfunctioning VPAs and for containers whose memory limit is below the recommendation."""
     for vpa in case.evidence.of(kinds.VERTICAL_POD_AUTOSCALER):
-        workload = _target(case, vpa)
-        yield from _cannot(vpa, workload)
+        workload = _find_target(case, vpa)
+        yield from _check_conditions(vpa, workload)
         if workload is not None:
-            yield from _evicts(case, vpa, workload)
-            yield from _wants_more(vpa, workload)
+            yield from _check_evictions(case, vpa, workload)
+            yield from _check_memory_recommendation(vpa, workload)
 
 
-def _target(case: Case, vpa: Object) -> Workload | None:
+def _find_target(case: Case, vpa: Object) -> Workload | None:
     ref = fields.mapping(vpa, "spec", "targetRef")
     return case.by_ref.get(f"{fields.text(ref, 'kind')}/{fields.namespace(vpa)}/{fields.text(ref, 'name')}")
 
 
-def _cannot(vpa: Object, workload: Workload | None) -> Iterator[Finding]:
+def _check_conditions(vpa: Object, workload: Workload | None) -> Iterator[Finding]:
     for n, condition in enumerate(fields.items(vpa, "status", "conditions")):
         type_, status = fields.text(condition, "type"), fields.text(condition, "status")
-        old = type_ == "RecommendationProvided" and status == "False"
-        if old or (type_ in _BROKEN[:2] and status == "True"):
+        not_provided = type_ == "RecommendationProvided" and status == "False"
+        if not_provided or (type_ in _FAILURE_CONDITIONS[:2] and status == "True"):
             reason = clean_line(fields.text(condition, "reason") or type_)[:200]
-            words = f"cannot recommend ({type_}: {fields.text(condition, 'message') or reason})"
+            problem = f"cannot provide a recommendation ({type_}: {fields.text(condition, 'message') or reason})"
             cited = [citing.of_object(vpa, f"status.conditions[{n}].{field}") for field in ("type", "message")]
-            yield _of_vpa(vpa, workload, 60, words, cited, reason)
+            yield _build_vpa_finding(vpa, workload, 60, problem, cited, reason)
             return
 
 
-def _of_vpa(
-    vpa: Object, workload: Workload | None, confidence: int, words: str, cited: list[Citation], reason: str
+def _build_vpa_finding(
+    vpa: Object, workload: Workload | None, confidence: int, problem: str, cited: list[Citation], reason: str
 ) -> Finding:
     return of_object(
         Cause.HPA_CANNOT_SCALE,
         vpa,
         confidence=confidence,
-        summary=f"VerticalPodAutoscaler {fields.name(vpa)} {words}",
+        summary=f"VerticalPodAutoscaler {fields.name(vpa)} {problem}",
         evidence=cited,
         facts={"vpa": fields.name(vpa), "reason": reason},
         about=[workload],
     )
 
 
-def _evicts(case: Case, vpa: Object, workload: Workload) -> Iterator[Finding]:
-    """Each eviction ends a pod that worked: a recommendation that keeps moving never comes to rest."""
-    told = case.events_of("Pod", fields.namespace(vpa), "EvictedByVPA")
-    evicted = [e for e in told if fields.text(e, "involvedObject", "name").startswith(f"{workload.name}-")]
-    if sum(fields.integer(e, "count") or 1 for e in evicted) >= _EVICTIONS:
-        words = f"has evicted pods of {workload.ref} {len(evicted)} times within an hour"
+def _check_evictions(case: Case, vpa: Object, workload: Workload) -> Iterator[Finding]:
+    """Yield a finding if the VPA keeps evicting pods, which indicates an unstable recommendation."""
+    events = case.events_of("Pod", fields.namespace(vpa), "EvictedByVPA")
+    evicted = [e for e in events if fields.text(e, "involvedObject", "name").startswith(f"{workload.name}-")]
+    if sum(fields.integer(e, "count") or 1 for e in evicted) >= _MIN_EVICTIONS:
+        problem = f"has evicted pods of {workload.ref} {len(evicted)} times within an hour"
         cited = [citing.of_event(e) for e in evicted[:3]]
-        yield _of_vpa(vpa, workload, 62, words, cited, "EvictsAgain")
+        yield _build_vpa_finding(vpa, workload, 62, problem, cited, "EvictsAgain")
 
 
-def _wants_more(vpa: Object, workload: Workload) -> Iterator[Finding]:
-    """The least that it holds enough is above the container's limit: by use over days, not by one peak."""
-    applies = fields.text(vpa, "spec", "updatePolicy", "updateMode") in _APPLIES
-    for n, wish in enumerate(fields.items(vpa, "status", "recommendation", "containerRecommendations")):
-        name = fields.text(wish, "containerName")
+def _check_memory_recommendation(vpa: Object, workload: Workload) -> Iterator[Finding]:
+    """Yield a finding if the VPA's lower bound, which reflects days of usage, exceeds a container's memory limit."""
+    applies = fields.text(vpa, "spec", "updatePolicy", "updateMode") in _UPDATING_MODES
+    for n, recommendation in enumerate(fields.items(vpa, "status", "recommendation", "containerRecommendations")):
+        name = fields.text(recommendation, "containerName")
         pod = next(iter(workload.living), None)
         container = pods.container(pod, name) if pod is not None else None
         if pod is None or container is None:
             continue
         limit = fields.quantity(container.spec, "resources", "limits", "memory")
-        least = fields.quantity(wish, "lowerBound", "memory")
-        wanted = fields.quantity(wish, "uncappedTarget", "memory") or fields.quantity(wish, "target", "memory")
-        if limit is None or least is None or wanted is None or least <= limit:
+        lower_bound = fields.quantity(recommendation, "lowerBound", "memory")
+        recommended = fields.quantity(recommendation, "uncappedTarget", "memory") or fields.quantity(
+            recommendation, "target", "memory"
+        )
+        if limit is None or lower_bound is None or recommended is None or lower_bound <= limit:
             continue
         killed = fields.text(container.status, "lastState", "terminated", "reason") == "OOMKilled"
-        capped = _capped(wish)
+        capped = _is_capped(recommendation)
         path = f"status.recommendation.containerRecommendations[{n}]"
-        words = f"needs {format_memory(int(wanted))} by its use, may have {format_memory(int(limit))}"
-        words += "; its VPA may not ask for that much" if capped else "" if applies else "; its VPA only recommends"
+        problem = (
+            f"needs {format_memory(int(recommended))} based on its usage, but its limit is {format_memory(int(limit))}"
+        )
+        problem += "; its VPA is capped below that" if capped else "" if applies else "; its VPA only recommends"
         yield of_workload(
             Cause.MEMORY_LIMIT_TOO_LOW,
             workload,
             [pod],
             name,
             confidence=84 if killed else 56,
-            summary=f"container {name} {words}",
+            summary=f"container {name} {problem}",
             evidence=[
                 citing.of_object(vpa, f"{path}.lowerBound.memory"),
                 citing.of_object(vpa, f"{path}.target.memory"),
@@ -115,6 +119,8 @@ def _wants_more(vpa: Object, workload: Workload) -> Iterator[Finding]:
         )
 
 
-def _capped(wish: Object) -> bool:
-    target, uncapped = (fields.quantity(wish, key, "memory") or Decimal(0) for key in ("target", "uncappedTarget"))
+def _is_capped(recommendation: Object) -> bool:
+    target, uncapped = (
+        fields.quantity(recommendation, key, "memory") or Decimal(0) for key in ("target", "uncappedTarget")
+    )
     return uncapped > target > 0

@@ -1,1 +1,1 @@
-"""Containers that start and do not stay well."""
+"""Analysers for containers that start but do not stay healthy."""

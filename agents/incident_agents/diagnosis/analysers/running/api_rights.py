@@ -1,4 +1,4 @@
-"""Which Role should hold the right that the API server refuses to a program, and what is missing there."""
+"""Identification of the missing RBAC rule or binding behind a Forbidden response from the API server."""
 
 from __future__ import annotations
 
@@ -16,19 +16,23 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
 _GROUP = re.compile(r'in API group \\?"(?P<group>[^"\\]{0,253})\\?"')
-_PLACE = re.compile(r'in the namespace \\?"(?P<place>[^"\\]{1,63})\\?"')
-"""Without one it is "at the cluster scope", which no Role of a namespace can allow."""
+_NAMESPACE = re.compile(r'in the namespace \\?"(?P<namespace>[^"\\]{1,63})\\?"')
+"""Absent for requests "at the cluster scope", which a namespaced Role cannot allow."""
 
 
-_WITH = {"list": "list, watch", "watch": "list, watch"}
-"""Clients that follow a kind do both: https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes"""
-_TO_LEAD = ("get", "create", "update")
-"""What an election does with its Lease: ``Interface`` in k8s.io/client-go/tools/leaderelection/resourcelock."""
+_RELATED_VERBS = {"list": "list, watch", "watch": "list, watch"}
+"""Informers need both verbs:
+https://kubernetes.io/docs/reference/using-api/api-concepts/#efficient-detection-of-changes
+"""
+_LEADER_ELECTION_VERBS = ("get", "create", "update")
+"""Verbs that leader election uses on its Lease: ``Interface`` in
+k8s.io/client-go/tools/leaderelection/resourcelock.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Lacking:
-    """``words`` go on after what it may not do."""
+    """The reason that a permission is missing. ``words`` follows the denied action in the summary."""
 
     words: str
     remedy: str
@@ -36,83 +40,99 @@ class Lacking:
 
 
 def lacking(case: Case, line: str, place: str, account: str, verb: str, resource: str) -> Lacking | None:
-    """None where no binding was read. ``place``: the namespace of the account."""
-    bindings = list(_bindings(case))
+    """Explain why the ServiceAccount lacks a permission, or return None if the collected bindings do not show why.
+
+    ``place`` is the ServiceAccount's namespace.
+    """
+    bindings = list(_list_bindings(case))
     if not bindings:
         return None
     group = match["group"] if (match := _GROUP.search(line)) is not None else ""
-    within = match["place"] if (match := _PLACE.search(line)) is not None else ""
-    verbs = ", ".join(_TO_LEAD) if resource == "leases" and verb in _TO_LEAD else _WITH.get(verb, verb)
+    request_namespace = match["namespace"] if (match := _NAMESPACE.search(line)) is not None else ""
+    verbs = (
+        ", ".join(_LEADER_ELECTION_VERBS)
+        if resource == "leases" and verb in _LEADER_ELECTION_VERBS
+        else _RELATED_VERBS.get(verb, verb)
+    )
     rule = f'apiGroups ["{group}"], resources [{resource}], verbs [{verbs}]'
-    here = [binding for binding in bindings if _reaches(binding, within)]
-    giving = [b for b in here if _allows(_role(case, b), group, resource, verb)]
-    if any(_binds(binding, place, account) for binding in giving):
-        return None  # it has the right by now
-    for binding in giving:
-        for other in fields.items(binding, "subjects"):
-            if (other.get("kind"), other.get("name")) == ("ServiceAccount", account):
-                return _astray(binding, fields.text(other, "namespace"), place)
-    own = [binding for binding in here if _binds(binding, place, account)]
-    roles = [(role, binding) for binding in own if (role := _role(case, binding)) is not None]
-    if not roles and own:
-        return _without_role(case, own[0])
+    applicable = [binding for binding in bindings if _applies_in(binding, request_namespace)]
+    granting = [b for b in applicable if _allows(_find_role(case, b), group, resource, verb)]
+    if any(_has_subject(binding, place, account) for binding in granting):
+        return None  # the permission has since been granted
+    for binding in granting:
+        for subject in fields.items(binding, "subjects"):
+            if (subject.get("kind"), subject.get("name")) == ("ServiceAccount", account):
+                return _describe_wrong_namespace(binding, fields.text(subject, "namespace"), place)
+    account_bindings = [binding for binding in applicable if _has_subject(binding, place, account)]
+    roles = [(role, binding) for binding in account_bindings if (role := _find_role(case, binding)) is not None]
+    if not roles and account_bindings:
+        return _describe_missing_role(case, account_bindings[0])
     if not roles:
-        kind = "Role" if within else "ClusterRole"
-        words = f", for no {kind} that counts there is bound to it"
-        unread = not all_read(case.evidence, kinds.CLUSTER_ROLE_BINDING)
+        kind = "Role" if request_namespace else "ClusterRole"
+        reason = f", because no {kind} is bound to it in that scope"
+        incomplete = not all_read(case.evidence, kinds.CLUSTER_ROLE_BINDING)
         return (
             None
-            if unread
-            else Lacking(words, f"Create a binding of it to a {kind} with {rule}; if there was one, restore that.", ())
+            if incomplete
+            else Lacking(
+                reason,
+                f"Bind the ServiceAccount to a {kind} with {rule}, or restore the binding if it was deleted.",
+                (),
+            )
         )
-    # Whoever reads something in that group, or most of all, is the one that was written for the program.
-    role, binding = max(roles, key=lambda pair: (_knows(pair[0], group), len(fields.items(pair[0], "rules"))))
+    # The application's own role is probably the one that covers this API group, or else has the most rules.
+    role, binding = max(roles, key=lambda pair: (_has_api_group(pair[0], group), len(fields.items(pair[0], "rules"))))
     name = f"{fields.text(role, 'kind')} {fields.name(role)}"
     return Lacking(
-        f", for its {name} has no such rule",
+        f", because its {name} has no such rule",
         Remedy(f"Add to {name}: {rule}.", target=reference(role)),
         (citing.of_object(role, "rules"), citing.of_object(binding, "roleRef")),
     )
 
 
 def cluster_wide(line: str, account: str, verb: str, resource: str) -> str:
-    """What helps against a refusal "at the cluster scope", whatever is bound; empty for one within a namespace."""
+    """Return advice for a request denied "at the cluster scope", or an empty string for a namespaced request."""
     if "at the cluster scope" not in line:
         return ""
     return (
-        f"If it should, let ServiceAccount {account} {verb} {resource} by a ClusterRole and a ClusterRoleBinding: it "
-        "asks at the cluster scope, where no Role counts."
+        f"If intended, allow ServiceAccount {account} to {verb} {resource} with a ClusterRole and a "
+        "ClusterRoleBinding: a Role does not apply at the cluster scope."
     )
 
 
-def _astray(binding: Object, meant: str, place: str) -> Lacking:
-    """It gives the right to an account of the same name, somewhere else."""
+def _describe_wrong_namespace(binding: Object, subject_namespace: str, namespace: str) -> Lacking:
+    """Describe a binding whose subject has the right name but the wrong namespace."""
     name = f"{fields.text(binding, 'kind')} {fields.name(binding)}"
     return Lacking(
-        f", for {name} gives that right to the account of that name in namespace {meant}",
+        f", because {name} grants the permission to the ServiceAccount of that name in namespace {subject_namespace}",
         Remedy(
-            f"Correct the subject of {name}: its ServiceAccount is in namespace {place}, not {meant}.",
+            f"Correct the subject of {name}: its ServiceAccount is in namespace {namespace}, not {subject_namespace}.",
             target=reference(binding),
         ),
         (citing.of_object(binding, "subjects"),),
     )
 
 
-def _without_role(case: Case, binding: Object) -> Lacking | None:
-    """It has a binding, and the role of that was deleted."""
+def _describe_missing_role(case: Case, binding: Object) -> Lacking | None:
+    """Describe a binding whose role does not exist, or return None if not all roles were collected."""
     kind, name = (fields.text(binding, "roleRef", part) for part in ("kind", "name"))
     if not all_read(case.evidence, kinds.ROLE if kind == "Role" else kinds.CLUSTER_ROLE):
         return None
-    bound = f"{fields.text(binding, 'kind')} {fields.name(binding)}"
+    binding_name = f"{fields.text(binding, 'kind')} {fields.name(binding)}"
     return Lacking(
-        f", for {kind} {name} does not exist, which {bound} gives it",
-        Remedy(f"Create {kind} {name} again: {bound} still names it.", target=f"{kind}/{name}", creates_target=True),
+        f", because {kind} {name}, referenced by {binding_name}, does not exist",
+        Remedy(
+            f"Recreate {kind} {name}: {binding_name} still references it.", target=f"{kind}/{name}", creates_target=True
+        ),
         (citing.of_object(binding, "roleRef"),),
     )
 
 
 def _allows(role: Object | None, group: str, resource: str, verb: str) -> bool:
-    """https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources"""
+    """Return True if the role allows the verb on all objects of the resource.
+
+    https://kubernetes.io/docs/reference/access-authn-authz/rbac/#referring-to-resources
+    """
     wanted = {"apiGroups": group, "resources": resource, "verbs": verb}
     return any(
         all({value, "*"} & {*fields.words(rule, key)} for key, value in wanted.items())
@@ -121,28 +141,28 @@ def _allows(role: Object | None, group: str, resource: str, verb: str) -> bool:
     )
 
 
-def _bindings(case: Case) -> Iterator[Object]:
+def _list_bindings(case: Case) -> Iterator[Object]:
     yield from case.evidence.of(kinds.ROLE_BINDING)
     yield from case.evidence.of(kinds.CLUSTER_ROLE_BINDING)
 
 
-def _binds(binding: Object, place: str, account: str) -> bool:
+def _has_subject(binding: Object, namespace: str, account: str) -> bool:
     return any(
-        (one.get("kind"), one.get("name"), one.get("namespace") or fields.namespace(binding))
-        == ("ServiceAccount", account, place)
-        for one in fields.items(binding, "subjects")
+        (subject.get("kind"), subject.get("name"), subject.get("namespace") or fields.namespace(binding))
+        == ("ServiceAccount", account, namespace)
+        for subject in fields.items(binding, "subjects")
     )
 
 
-def _reaches(binding: Object, within: str) -> bool:
-    """Whether it counts there; one without a namespace counts everywhere."""
-    return fields.namespace(binding) in ("", within)
+def _applies_in(binding: Object, namespace: str) -> bool:
+    """Return True if the binding applies in the namespace. A ClusterRoleBinding applies everywhere."""
+    return fields.namespace(binding) in ("", namespace)
 
 
-def _role(case: Case, binding: Object) -> Object | None:
+def _find_role(case: Case, binding: Object) -> Object | None:
     kind, name = fields.text(binding, "roleRef", "kind"), fields.text(binding, "roleRef", "name")
     return case.find(kinds.ROLE if kind == "Role" else kinds.CLUSTER_ROLE, fields.namespace(binding), name)
 
 
-def _knows(role: Object, group: str) -> bool:
+def _has_api_group(role: Object, group: str) -> bool:
     return any(group in fields.words(rule, "apiGroups") for rule in fields.items(role, "rules"))

@@ -1,4 +1,4 @@
-"""An application runs and says, in words whose meaning is known, what keeps it from its work."""
+"""A running application logs a known error."""
 
 from __future__ import annotations
 
@@ -44,33 +44,35 @@ from incident_commander.evidence.logs.levels import relayed
 from incident_commander.evidence.logs.transcript import LATELY, NOW, Remark
 
 QUESTION = Question(
-    topic="what applications say of themselves",
+    topic="application errors",
     causes={Cause.APPLICATION_ERROR} | {error.cause for error in known_errors.ALL if error.cause is not None},
     needs=Needs(logs=True),
 )
 
-_ALWAYS = [error for error in known_errors.TELLING if error.resource or error.of_node or error.unnoticed]
-"""What counts though nobody complains: a limit, what one node alone has, or what others suffer from."""
-_LOGINS = [error for error in known_errors.EVERYDAY if error.cause is Cause.DATABASE_CREDENTIALS_INVALID]
-_OFTEN = 3
-_ASKED = 56
-"""Of a controller that is well: the object that asks for what it cannot do says more, if there is one."""
-_PASSING = re.compile(r"(?i)deadline exceeded|i/o timeout|timed out|connection refused|no route to host|reset by peer")
-"""An attempt may fail so on any cluster, and the next one succeeds: it counts when it is said often."""
-_HEADLINE = 200
-"""Characters of what it says that a summary has room for."""
+_ALWAYS_REPORTED = [error for error in known_errors.TELLING if error.resource or error.of_node or error.unnoticed]
+"""Errors reported even without visible impact: exhausted limits, node-specific errors and silent failures."""
+_LOGIN_ERRORS = [error for error in known_errors.EVERYDAY if error.cause is Cause.DATABASE_CREDENTIALS_INVALID]
+_MIN_OCCURRENCES = 3
+_CONTROLLER_CONFIDENCE = 56
+"""Confidence cap for a healthy controller. A finding about the object it fails to reconcile is more useful."""
+_TRANSIENT_ERROR = re.compile(
+    r"(?i)deadline exceeded|i/o timeout|timed out|connection refused|no route to host|reset by peer"
+)
+"""Errors that occur occasionally in any cluster and succeed on retry. They are reported only if repeated."""
+_MAX_QUOTE_LENGTH = 200
+"""Maximum length of the log excerpt in a summary."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Said:
-    told: Told
+class _LoggedError:
+    signature: Told
     log: Log
     remark: Remark
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """Those of ``_found``; what a neighbour on the node takes from them is a finding about that one."""
-    yield from at_crowder(case, _found(case))
+    """Yield findings from application logs. Exhausted node resources are attributed to the pod that consumes them."""
+    yield from at_crowder(case, _check_workloads(case))
     yield from lone_members(case)
     yield from rival_masters(case)
     yield from mixed_builds(case)
@@ -79,185 +81,241 @@ def analyse(case: Case) -> Iterator[Finding]:
     yield from shown_logs(case)
 
 
-def _found(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that runs and is not well, or is complained of; a limit counts by itself."""
-    called = {workload.ref for _, workload in alerted(case)} | case.target_refs | backlogs(case).keys()
+def _check_workloads(case: Case) -> Iterator[Finding]:
+    """Yield a finding for each affected workload that logs a known error. Exhausted limits need no visible impact."""
+    alerting = {workload.ref for _, workload in alerted(case)} | case.target_refs | backlogs(case).keys()
     for workload in case.workloads:
-        sick = case.sick_of(workload)
-        felt = bool(sick) or workload.ref in called or _gave_up(workload) or failing(case, workload) is not None
-        felt = felt or (case.evidence.pasted and any(True for _ in case.listen_to(workload)))  # who asks shows its log
-        said = _first_hand([one for one in _said(case, workload, felt=felt) if not _passed(case, one)])
-        often = [one for one in said if one.remark.count >= (1 if sick else _OFTEN) or one.told.error not in _ALWAYS]
-        counting = [
-            one
-            for one in (*often, *(one for one in said if one.told.error.unnoticed))
-            if felt or one.told.error.resource or one.told.error.unnoticed or _only_node(case, workload, said, one)
+        unhealthy = case.sick_of(workload)
+        affected = (
+            bool(unhealthy)
+            or workload.ref in alerting
+            or _has_completed_unexpectedly(workload)
+            or failing(case, workload) is not None
+        )
+        # a pasted log implies impact
+        affected = affected or (case.evidence.pasted and any(True for _ in case.listen_to(workload)))
+        errors = _drop_secondary_errors(
+            [
+                logged
+                for logged in _find_logged_errors(case, workload, affected=affected)
+                if not _is_transient(case, logged)
+            ]
+        )
+        frequent = [
+            logged
+            for logged in errors
+            if logged.remark.count >= (1 if unhealthy else _MIN_OCCURRENCES)
+            or logged.signature.error not in _ALWAYS_REPORTED
         ]
-        if not counting and (first := _first_error(case, workload)) is not None:
-            yield replace(_finding(case, workload, first, ""), confidence=_FIRST)
+        relevant = [
+            logged
+            for logged in (*frequent, *(logged for logged in errors if logged.signature.error.unnoticed))
+            if affected
+            or logged.signature.error.resource
+            or logged.signature.error.unnoticed
+            or _find_only_affected_node(case, workload, errors, logged)
+        ]
+        if not relevant and (first := _find_initial_login_error(case, workload)) is not None:
+            yield replace(_build_finding(case, workload, first, ""), confidence=_LOGIN_CONFIDENCE)
             continue
-        unmissed = not felt and not counting
-        if unmissed:
-            counting = list(_persistent(case, workload))
-        if counting:
+        no_impact = not affected and not relevant
+        if no_impact:
+            relevant = list(_find_persistent_errors(case, workload))
+        if relevant:
             best = max(
-                counting, key=lambda one: (not wraps(one.remark.line), one.remark.count >= _OFTEN, one.remark.last)
+                relevant,
+                key=lambda logged: (
+                    not wraps(logged.remark.line),
+                    logged.remark.count >= _MIN_OCCURRENCES,
+                    logged.remark.last,
+                ),
             )
-            found = _finding(case, workload, best, _only_node(case, workload, said, best))
-            asked = unmissed and controls(case, workload)
-            most = _ASKED if asked else _CEASED if _ceased(case, best) else found.confidence
-            yield replace(found, confidence=min(found.confidence, most))
+            finding = _build_finding(case, workload, best, _find_only_affected_node(case, workload, errors, best))
+            is_controller = no_impact and controls(case, workload)
+            max_confidence = (
+                _CONTROLLER_CONFIDENCE
+                if is_controller
+                else _STOPPED_CONFIDENCE
+                if _stopped_before_alert(case, best)
+                else finding.confidence
+            )
+            yield replace(finding, confidence=min(finding.confidence, max_confidence))
 
 
-_FIRST, _BEFORE = 60, timedelta(minutes=1)
+_LOGIN_CONFIDENCE, _LOGIN_LOOKBACK = 60, timedelta(minutes=1)
 
 
-def _first_error(case: Case, workload: Workload) -> _Said | None:
-    """Of one that fails on and on, a refused login right before: clients say that once, then only that they fail."""
-    fails = failing(case, workload)
-    if fails is None or fails.began is None or stores.kind_of(workload):
+def _find_initial_login_error(case: Case, workload: Workload) -> _LoggedError | None:
+    """Return a login error logged just before continuous failures.
+
+    Clients often log it once, then only generic errors.
+    """
+    failures = failing(case, workload)
+    if failures is None or failures.began is None or stores.kind_of(workload):
         return None
-    for listened in (one for one in case.listen_to(workload) if not one.log.previous):
-        for remark in listened.holding([text for error in _LOGINS for text in error.phrases.texts]):
-            told, at = first_of(_LOGINS, remark.line), listened.told_at(remark.last)
-            if told is not None and at is not None and at >= fails.began - _BEFORE and not _calm(remark.line):
-                return _Said(told, listened.log, remark)
+    for parsed_log in (candidate for candidate in case.listen_to(workload) if not candidate.log.previous):
+        for remark in parsed_log.holding([text for error in _LOGIN_ERRORS for text in error.phrases.texts]):
+            signature, at = first_of(_LOGIN_ERRORS, remark.line), parsed_log.told_at(remark.last)
+            if (
+                signature is not None
+                and at is not None
+                and at >= failures.began - _LOGIN_LOOKBACK
+                and not _is_below_warning(remark.line)
+            ):
+                return _LoggedError(signature, parsed_log.log, remark)
     return None
 
 
-_CEASED, _PAUSES, _SILENT = 56, 10, timedelta(minutes=1)
+_STOPPED_CONFIDENCE, _MIN_QUIET_INTERVALS, _MIN_QUIET_PERIOD = 56, 10, timedelta(minutes=1)
 
 
-def _ceased(case: Case, said: _Said) -> bool:
-    """Whether it was said again and again, and no more since before the alert, while the log goes on."""
-    listened, places = case.listen(said.log), said.remark.places
-    first, last, ends = (listened.told_at(n) for n in (places[0], places[-1], len(said.log.lines) - 1))
-    if first is None or last is None or ends is None or len(places) < _PAUSES or said.told.error.for_good:
+def _stopped_before_alert(case: Case, logged: _LoggedError) -> bool:
+    """Return True if a repeated error stopped before the alert while the log continued."""
+    parsed_log, indexes = case.listen(logged.log), logged.remark.places
+    first, last, log_end = (parsed_log.told_at(n) for n in (indexes[0], indexes[-1], len(logged.log.lines) - 1))
+    if (
+        first is None
+        or last is None
+        or log_end is None
+        or len(indexes) < _MIN_QUIET_INTERVALS
+        or logged.signature.error.for_good
+    ):
         return False
-    silent = ends - last > max(_SILENT, _PAUSES * (last - first) / len(places))
+    silent = log_end - last > max(_MIN_QUIET_PERIOD, _MIN_QUIET_INTERVALS * (last - first) / len(indexes))
     return silent and case.symptom_at is not None and last < case.symptom_at
 
 
-def _passed(case: Case, said: _Said) -> bool:
-    seldom = said.remark.count < _OFTEN and not case.evidence.pasted  # who copies a line has chosen it
-    return seldom and _PASSING.search(said.remark.line) is not None
+def _is_transient(case: Case, logged: _LoggedError) -> bool:
+    rare = logged.remark.count < _MIN_OCCURRENCES and not case.evidence.pasted  # a pasted line was selected by the user
+    return rare and _TRANSIENT_ERROR.search(logged.remark.line) is not None
 
 
-def _first_hand(said: list[_Said]) -> list[_Said]:
-    """Without what another one of them explains."""
-    names = {one.told.error.name for one in said}
-    alone = {ANY} if len(names) > 1 else set()
-    return [one for one in said if one.told.error.unless not in names | alone]
+def _drop_secondary_errors(errors: list[_LoggedError]) -> list[_LoggedError]:
+    """Return the errors that are not explained by another error in the list."""
+    names = {logged.signature.error.name for logged in errors}
+    wildcard = {ANY} if len(names) > 1 else set()
+    return [logged for logged in errors if logged.signature.error.unless not in names | wildcard]
 
 
-def _persistent(case: Case, workload: Workload) -> Iterator[_Said]:
-    """What a program that nobody misses goes on to complain of: it may do its work in vain."""
-    for said in _said(case, workload, felt=True):
-        listened = case.listen(said.log)
-        if not said.told.error.of_node and said.remark.count >= _OFTEN and listened.recency(said.remark.last) >= NOW:
-            yield said
+def _find_persistent_errors(case: Case, workload: Workload) -> Iterator[_LoggedError]:
+    """Yield ongoing, repeated errors of a workload with no visible impact, which may be failing silently."""
+    for logged in _find_logged_errors(case, workload, affected=True):
+        parsed_log = case.listen(logged.log)
+        if (
+            not logged.signature.error.of_node
+            and logged.remark.count >= _MIN_OCCURRENCES
+            and parsed_log.recency(logged.remark.last) >= NOW
+        ):
+            yield logged
 
 
-def _said(case: Case, workload: Workload, *, felt: bool) -> Iterator[_Said]:
-    """What is said until now by containers that run; of those that end ``crashes`` tells."""
-    ended = {
+def _find_logged_errors(case: Case, workload: Workload, *, affected: bool) -> Iterator[_LoggedError]:
+    """Yield current known errors from running containers. The ``crashes`` analyser covers terminated ones."""
+    terminated = {
         (fields.name(pod), container.name)
         for pod in workload.living
         for container in pods.containers(pod)
-        if not container.running and not _gave_up(workload)
+        if not container.running and not _has_completed_unexpectedly(workload)
     }
-    for listened in case.listen_to(workload):
-        log = listened.log
-        if log.previous or (log.pod, log.container) in ended:
+    for parsed_log in case.listen_to(workload):
+        log = parsed_log.log
+        if log.previous or (log.pod, log.container) in terminated:
             continue
-        possible = possible_in(listened.everything) if felt else _ALWAYS
-        for remark in listened.holding([text for error in possible for text in error.phrases.texts]):
-            told = first_of(possible, remark.line)
-            if told is None or (told.error.asked and not case.evidence.pasted):
+        candidates = possible_in(parsed_log.everything) if affected else _ALWAYS_REPORTED
+        for remark in parsed_log.holding([text for error in candidates for text in error.phrases.texts]):
+            signature = first_of(candidates, remark.line)
+            if signature is None or (signature.error.asked and not case.evidence.pasted):
                 continue
-            if _calm(remark.line) and not (told.error.quiet or told.error.unnoticed):
+            if _is_below_warning(remark.line) and not (signature.error.quiet or signature.error.unnoticed):
                 continue
-            if told.error.until and any(re.search(told.error.until, line) for line in log.lines[remark.last :]):
+            if signature.error.until and any(
+                re.search(signature.error.until, line) for line in log.lines[remark.last :]
+            ):
                 continue
-            if listened.recency(remark.last) >= LATELY or ((felt or told.error.unnoticed) and told.error.for_good):
-                yield _Said(told, log, remark)
+            if parsed_log.recency(remark.last) >= LATELY or (
+                (affected or signature.error.unnoticed) and signature.error.for_good
+            ):
+                yield _LoggedError(signature, log, remark)
 
 
-def _gave_up(workload: Workload) -> bool:
-    """Whether it ended in order, though it is no Job: who takes work from somebody may be sent away."""
+def _has_completed_unexpectedly(workload: Workload) -> bool:
+    """Return True if a pod of a non-Job workload exited successfully, as a worker may when its server rejects it."""
     return workload.kind not in ("Job", "CronJob") and any(pods.phase(pod) == "Succeeded" for pod in workload.living)
 
 
-def _only_node(case: Case, workload: Workload, said: list[_Said], one: _Said) -> str:
-    """The node whose pods alone say it, where others of the workload run elsewhere and say something else."""
-    if not one.told.error.of_node:
+def _find_only_affected_node(case: Case, workload: Workload, errors: list[_LoggedError], logged: _LoggedError) -> str:
+    """Return the only node whose pods log the error while ready replicas elsewhere do not, or an empty string."""
+    if not logged.signature.error.of_node:
         return ""
     nodes = {fields.name(pod): fields.text(pod, "spec", "nodeName") for pod in workload.living}
-    saying = {nodes[other.log.pod] for other in said if other.told.error is one.told.error}
-    others = {nodes[fields.name(pod)] for pod in workload.ready if any(case.logs(pod))} - saying
-    return next(iter(saying)) if len(saying) == 1 and others else ""
+    affected_nodes = {nodes[other.log.pod] for other in errors if other.signature.error is logged.signature.error}
+    others = {nodes[fields.name(pod)] for pod in workload.ready if any(case.logs(pod))} - affected_nodes
+    return next(iter(affected_nodes)) if len(affected_nodes) == 1 and others else ""
 
 
-def _calm(line: str) -> bool:
+def _is_below_warning(line: str) -> bool:
     head = head_of(line.encode("utf-8", "replace"))
     return Level.UNKNOWN < max(head.level, relayed(head.message)) < Level.WARN
 
 
-def _finding(case: Case, workload: Workload, said: _Said, node: str) -> Finding:
-    error, line = said.told.error, said.remark.line
-    pod = next(pod for pod in workload.living if fields.name(pod) == said.log.pod)
-    # A program that runs says so of another one, which it would start.
+def _build_finding(case: Case, workload: Workload, logged: _LoggedError, node: str) -> Finding:
+    error, line = logged.signature.error, logged.remark.line
+    pod = next(pod for pod in workload.living if fields.name(pod) == logged.log.pod)
+    # In a running container, a command error refers to a subprocess, not the entrypoint.
     cause = error.cause if error.cause not in (None, Cause.BAD_COMMAND) else Cause.APPLICATION_ERROR
-    shared, remedy = sharing(workload, said.told)
-    facts = {**said.told.advice, **remedy, "resource": error.resource}
+    context, remedy = sharing(workload, logged.signature)
+    facts = {**logged.signature.advice, **remedy, "resource": error.resource}
     account = account_of(case, workload) if error.right else None
     if account is not None:
-        facts["remedy"] = Remedy(grant(account, said.told.named), target=reference(account))
-    other = watcher(case, workload) if error.by_others else None
-    if other is not None:
-        shared = f"; {fields.text(other, 'kind')} {fields.name(other)} has the same address asked{shared}"
-    store = _store(case, workload, error)
-    lost = without_role(case, workload, pod) if error.system == "accounts" else None
-    if lost is not None:
-        shared = f"; {lost.words}{shared}"
-        facts |= {"remedy": lost.remedy, "avoid": "more rights for the nodes' own role: all their pods would have them"}
-    keeper = forgetful(case, store or workload) if error.coordinated else None
-    if keeper is not None:
-        shared = f"; {keeper.ref} has no volume, so that what it kept went with its pod{shared}"
+        facts["remedy"] = Remedy(grant(account, logged.signature.named), target=reference(account))
+    monitor = watcher(case, workload) if error.by_others else None
+    if monitor is not None:
+        context = f"; {fields.text(monitor, 'kind')} {fields.name(monitor)} targets the same address{context}"
+    store = _find_responsible_workload(case, workload, error)
+    missing_role = without_role(case, workload, pod) if error.system == "accounts" else None
+    if missing_role is not None:
+        context = f"; {missing_role.words}{context}"
+        facts |= {
+            "remedy": missing_role.remedy,
+            "avoid": "adding permissions to the node role: every pod on those nodes would get them",
+        }
+    coordinator = forgetful(case, store or workload) if error.coordinated else None
+    if coordinator is not None:
+        context = f"; {coordinator.ref} has no volume, so its data was lost with its pod{context}"
         facts["remedy"] = Remedy(
-            f"Give {keeper.ref} a volume that stays (volumeClaimTemplates). {error.remedy}", target=keeper.ref
+            f"Give {coordinator.ref} a persistent volume (volumeClaimTemplates). {error.remedy}", target=coordinator.ref
         )
-    whose = f" of {workload.ref}" if store is not None else ""
-    where = f"; only on node {node}" if node else shared
-    did = "ended" if _gave_up(workload) else "runs"
+    owner_suffix = f" of {workload.ref}" if store is not None else ""
+    suffix = f"; only on node {node}" if node else context
+    state = "exited and logged" if _has_completed_unexpectedly(workload) else "is running but logs"
     finding = of_workload(
         cause,
         store or workload,
         [pod] if store is None else [],
-        said.log.container if store is None else "",
+        logged.log.container if store is None else "",
         confidence=76 if case.unwell(pod) else 70 if not error.resource else 62,
-        summary=f"container {said.log.container}{whose} {did}, but says: "
-        f"{gist(line, _HEADLINE, about=said.told.said.re)}{said.told.meaning}{where}",
+        summary=f"container {logged.log.container}{owner_suffix} {state}: "
+        f"{gist(line, _MAX_QUOTE_LENGTH, about=logged.signature.said.re)}{logged.signature.meaning}{suffix}",
         evidence=[
-            citing.of_log(said.log, line),
+            citing.of_log(logged.log, line),
             *([citing.of_object(pod, "spec.nodeName")] if node else []),
-            *(citing.of_object(one, "spec") for one in (account, other) if one is not None),
-            *([lost.cited] if lost is not None else []),
+            *(citing.of_object(source, "spec") for source in (account, monitor) if source is not None),
+            *([missing_role.cited] if missing_role is not None else []),
         ],
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
-        about=[workload, pod, keeper],
+        about=[workload, pod, coordinator],
         depends_on=calls(case)[workload.ref] if cause in CAUSES.values() else (),
     )
-    if keeper is not None:
-        return replace(finding, object=keeper.target)
-    return finding if other is None else replace(finding, object=target_of(other))
+    if coordinator is not None:
+        return replace(finding, object=coordinator.target)
+    return finding if monitor is None else replace(finding, object=target_of(monitor))
 
 
-def _store(case: Case, workload: Workload, error: KnownError) -> Workload | None:
-    """The store, or another part of the same system, that is to be changed where the program can only tell of it."""
+def _find_responsible_workload(case: Case, workload: Workload, error: KnownError) -> Workload | None:
+    """Return the database or sibling component that must be fixed when this workload only reports its error."""
     if error.whose:
-        beside = (w for w in case.workloads if w.namespace == workload.namespace and error.whose in title(case, w))
-        return next((w for w in beside if w is not workload), None) if error.whose not in workload.name else None
+        siblings = (w for w in case.workloads if w.namespace == workload.namespace and error.whose in title(case, w))
+        return next((w for w in siblings if w is not workload), None) if error.whose not in workload.name else None
     if not error.at_store or stores.kind_of(workload) == error.system:
         return None
     return next((store for _, store in stores.used_by(case, workload, error.system) if store is not None), None)

@@ -1,4 +1,4 @@
-"""A workload that nobody changed cannot read what it gets, since the one who writes it was released."""
+"""Detection of unchanged consumers that cannot parse messages after a producer's rollout."""
 
 from __future__ import annotations
 
@@ -16,36 +16,41 @@ from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.lexicon import phrases
 
 _UNREADABLE = phrases("UnreadableMessage")
-_SOON = timedelta(minutes=3)
-_SURE = 76
+_MAX_FAILURE_DELAY = timedelta(minutes=3)
+_CONFIDENCE = 76
 
 
 def changed_formats(case: Case) -> Iterator[Finding]:
-    """One finding for each reader before whose first failure one neighbour alone got a new program.
+    """Yield a finding for each consumer whose parse errors began after exactly one rollout in its namespace.
 
-    Through a broker nothing shows who writes for whom.
+    Timing is the only evidence, because a broker hides which workload produces for which.
     """
     released = [w for w in case.workloads if w.recent_release and w.ready and not kind_of(w)]
     for reader in case.workloads if released else ():
-        fails = failing(case, reader) if is_unchanged(reader) else None
-        if fails is None or not _UNREADABLE.search(fails.said[0].value):
+        failures = failing(case, reader) if is_unchanged(reader) else None
+        if failures is None or not _UNREADABLE.search(failures.said[0].value):
             continue
-        beside = ((w, w.revisions[0].since) for w in released if w.namespace == reader.namespace)
-        writers = [w for w, since in beside if since is not None and fails.began_after(since, _SOON)]
+        rollouts = ((w, w.revisions[0].since) for w in released if w.namespace == reader.namespace)
+        writers = [w for w, since in rollouts if since is not None and failures.began_after(since, _MAX_FAILURE_DELAY)]
         if len(writers) == 1:
             yield of_workload(
                 Cause.CRASH_AFTER_ROLLOUT,
                 writers[0],
-                confidence=_SURE,
-                summary=f"{reader.ref} cannot read what it gets since the newest revision of {writers[0].ref} came, "
-                f"which probably writes another format: {gist(fails.said[0].value, 200)}",
+                confidence=_CONFIDENCE,
+                summary=(
+                    f"{reader.ref} cannot parse its input since the rollout of {writers[0].ref}, which probably "
+                    f"changed the format: {gist(failures.said[0].value, 200)}"
+                ),
                 evidence=[
-                    fails.said[0],
+                    failures.said[0],
                     citing.of_object(writers[0].revisions[0].source, "metadata.creationTimestamp"),
                 ],
                 facts={
-                    "lasting": f"Have {reader.name} read both formats first. See what became of the unread messages.",
-                    "avoid": f"a restart of {reader.name}: it would get the same messages",
+                    "lasting": (
+                        f"Update {reader.name} to read both formats first. Check what happened to the unprocessed "
+                        "messages."
+                    ),
+                    "avoid": f"restarting {reader.name}: it would receive the same messages",
                 },
                 about=[reader],
             )

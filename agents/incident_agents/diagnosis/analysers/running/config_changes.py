@@ -1,7 +1,7 @@
-"""Pods fail since somebody edited a ConfigMap that they read: who did it, and when, is on record with the ConfigMap.
+"""Pods started failing after a ConfigMap that they use was edited.
 
-Pods that are ready fail as well where they ask a store, by its new name, for what it does not have; and they are
-suspected where that edit was the last change before an alert.
+The ConfigMap's managedFields record the author and time. Ready pods are also reported if a database or broker rejects a
+newly configured name, or if the edit was the last change before an alert.
 """
 
 from __future__ import annotations
@@ -35,60 +35,70 @@ from incident_commander.planning.invalid_edits import was_oom_killed
 from incident_commander.ports import Object
 
 QUESTION = Question(
-    topic="changes before the trouble",
+    topic="recent changes",
     causes={Cause.CONFIGURATION_CHANGED},
     needs=Needs(kinds=(kinds.CONFIG_MAP,)),
 )
 
-_COINCIDES, _BESIDE_ITS_SOURCE, _OTHERS_WELL, _REFUSED = 68, 8, 8, 10
-"""It came right before; what was applied is not what stands there; pods that started before it are well; a store says
-that it does not have what it is asked for."""
-_BEFORE_ALERT, _FELT = 58, 8
-"""Pods are ready, and an alert followed: too little to act on, unless they or their callers are seen to fail."""
-_SHORT = 160
+_BASE_CONFIDENCE, _DRIFT_BONUS, _OLDER_PODS_HEALTHY_BONUS, _NOT_FOUND_BONUS = 68, 8, 8, 10
+"""Confidence for an edit just before the failure.
+
+Bonuses apply if the data differs from what was applied, if pods started before the edit are healthy, and if a backend
+reports that a requested name does not exist.
+"""
+_BEFORE_ALERT_CONFIDENCE, _IMPACT_BONUS = 58, 8
+"""Confidence when pods are ready but an alert followed. Too low to act on unless they or their callers fail."""
+_MAX_QUOTE_LENGTH = 160
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload with sick pods, and for each that goes on with an older configuration."""
+    """Yield a finding for each workload that fails after a ConfigMap edit or still runs with outdated
+    configuration.
+    """
     yield from outdated_configuration(case)
     for workload in case.workloads:
-        sick = case.sick_of(workload)
-        refused = said(case, workload, NOT_THERE) if not kind_of(workload) else []
+        unhealthy = case.sick_of(workload)
+        not_found = said(case, workload, NOT_THERE) if not kind_of(workload) else []
         edit = edited(workload)
-        if edit is None or (was_oom_killed(sick) and _has_memory_limit(sick)):
+        if edit is None or (was_oom_killed(unhealthy) and _has_memory_limit(unhealthy)):
             continue  # a higher memory limit keeps the edit, so the memory analyser's finding takes precedence
-        if not sick and not refused:
-            yield from _suspected(case, workload, edit)
+        if not unhealthy and not not_found:
+            yield from _check_ready_pods(case, workload, edit)
             continue
         serving = [container.status for pod in workload.ready for container in pods.containers(pod)]
         starts = [fields.moment(status, "state", "running", "startedAt") for status in serving]
-        before = edit.at_start and any(start is not None and start < edit.at for start in starts)
+        older_pods_healthy = edit.at_start and any(start is not None and start < edit.at for start in starts)
         keys = ", ".join(edit.keys)
         minutes = max(0, round((case.now - edit.at).total_seconds() / 60))
         name = fields.name(edit.config_map)
-        what = f"{keys} in ConfigMap {name}" if keys else f"ConfigMap {name}"
-        match = NOT_THERE.match(refused[-1][1]) if refused else None
-        why = f": {gist(match.string, _SHORT, about=match.re)}" if match is not None else ""
+        changed = f"{keys} in ConfigMap {name}" if keys else f"ConfigMap {name}"
+        match = NOT_THERE.match(not_found[-1][1]) if not_found else None
+        detail = f": {gist(match.string, _MAX_QUOTE_LENGTH, about=match.re)}" if match is not None else ""
         yield of_workload(
             Cause.CONFIGURATION_CHANGED,
             workload,
-            sick,
-            confidence=_COINCIDES
-            + (_BESIDE_ITS_SOURCE if keys else 0)
-            + (_OTHERS_WELL if before else 0)
-            + (_REFUSED if refused else 0),
-            summary=f"pods of {workload.ref} fail since {tool(edit.by)} changed {what}, {minutes} min ago{why}",
+            unhealthy,
+            confidence=_BASE_CONFIDENCE
+            + (_DRIFT_BONUS if keys else 0)
+            + (_OLDER_PODS_HEALTHY_BONUS if older_pods_healthy else 0)
+            + (_NOT_FOUND_BONUS if not_found else 0),
+            summary=(
+                f"pods of {workload.ref} have been failing since {tool(edit.by)} changed {changed}, {minutes} min "
+                f"ago{detail}"
+            ),
             evidence=[
-                *(citing.of_log(*one) for one in refused[-1:]),
-                *_cited(edit),
+                *(citing.of_log(*entry) for entry in not_found[-1:]),
+                *_cite_edit(edit),
             ],
             facts=edit.facts | _suggest_helm_rollback(workload, edit),
             about=[reference(edit.config_map)],
         )
 
 
-def _has_memory_limit(own: Sequence[Object]) -> bool:
-    return any(fields.text(c.spec, "resources", "limits", "memory") for pod in own for c in pods.containers(pod))
+def _has_memory_limit(workload_pods: Sequence[Object]) -> bool:
+    return any(
+        fields.text(c.spec, "resources", "limits", "memory") for pod in workload_pods for c in pods.containers(pod)
+    )
 
 
 def _suggest_helm_rollback(workload: Workload, edit: ConfigEdit) -> dict[str, str]:
@@ -99,49 +109,51 @@ def _suggest_helm_rollback(workload: Workload, edit: ConfigEdit) -> dict[str, st
     return {"remedy": f"Correct the values of Helm release {release}, or undo the upgrade: {command}"}
 
 
-def _suspected(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:
-    """Only of pods that have started since: most programs read their files once."""
+def _check_ready_pods(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:
+    """Yield a finding for ready pods started after the edit. Most applications read configuration only at startup."""
     starts = [fields.moment(pod, "status", "startTime") for pod in workload.ready]
     alert = followed_by_alert(case, workload, edit.at)
     if not any(start is not None and start >= edit.at for start in starts):
         return
     if alert is None:
-        yield from _failing_since(case, workload, edit)
+        yield from _check_logged_failures(case, workload, edit)
         return
     minutes = max(1, round((alert.starts_at - edit.at).total_seconds() / 60))
-    suffering = felt(case, workload)
-    loud = deepest_failure(case, [workload]) or deepest_failure(case, suffering)
-    words = [loud] if loud is not None and level_in(loud.cited.value) >= Level.ERROR else []
-    why = "".join(one.after(workload, _SHORT) for one in words)
+    affected = felt(case, workload)
+    deepest = deepest_failure(case, [workload]) or deepest_failure(case, affected)
+    errors = [deepest] if deepest is not None and level_in(deepest.cited.value) >= Level.ERROR else []
+    detail = "".join(error.after(workload, _MAX_QUOTE_LENGTH) for error in errors)
     yield of_workload(
         Cause.CONFIGURATION_CHANGED,
         workload,
         workload.ready,
-        confidence=_BEFORE_ALERT + (_FELT if suffering else 0),
+        confidence=_BEFORE_ALERT_CONFIDENCE + (_IMPACT_BONUS if affected else 0),
         summary=f"{tool(edit.by)} changed ConfigMap {fields.name(edit.config_map)}, pods of {workload.ref} started "
-        f"with it, and alert {alert.name} began {minutes} min later{why}",
-        evidence=[*(one.cited for one in words), *_cited(edit), citing.of_alert(alert)],
+        f"with it, and alert {alert.name} began {minutes} min later{detail}",
+        evidence=[*(error.cited for error in errors), *_cite_edit(edit), citing.of_alert(alert)],
         facts=edit.facts,
-        about=[reference(edit.config_map), *suffering],
+        about=[reference(edit.config_map), *affected],
     )
 
 
-def _failing_since(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:
-    """Without an alert right after it, by its own log: too little to act on."""
-    if (fails := failing(case, workload)) is not None:
+def _check_logged_failures(case: Case, workload: Workload, edit: ConfigEdit) -> Iterator[Finding]:
+    """Yield a finding based only on logged failures, without an alert. Its confidence is too low to act on."""
+    if (failures := failing(case, workload)) is not None:
         finding = of_workload(
             Cause.CONFIGURATION_CHANGED,
             workload,
             workload.ready,
             confidence=BAR,
-            summary=f"since {workload.ref} was restarted with ConfigMap {fields.name(edit.config_map)} as "
-            f"{tool(edit.by)} changed it, {fails.share:.0%} of what it logs are failures",
-            evidence=[*fails.said, *_cited(edit)],
+            summary=(
+                f"since {workload.ref} was restarted after {tool(edit.by)} changed ConfigMap "
+                f"{fields.name(edit.config_map)}, {failures.share:.0%} of its log lines are failures"
+            ),
+            evidence=[*failures.said, *_cite_edit(edit)],
             facts=edit.facts,
         )
         yield replace(finding, coincides=True)
 
 
-def _cited(edit: ConfigEdit) -> list[Citation]:
+def _cite_edit(edit: ConfigEdit) -> list[Citation]:
     path = f"metadata.managedFields[{edit.place}]"
     return [citing.of_object(edit.config_map, f"{path}.{part}") for part in ("manager", "time")]

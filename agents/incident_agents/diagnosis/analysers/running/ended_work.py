@@ -1,4 +1,4 @@
-"""A part of a program ended, and the rest goes on: what it did again and again, it has not done since."""
+"""Detection of a background task that stopped while its process keeps running."""
 
 from __future__ import annotations
 
@@ -19,80 +19,98 @@ from incident_commander.evidence.logs.levels import level_of
 from incident_commander.evidence.logs.matcher import Phrases
 from incident_commander.evidence.logs.transcript import Listened, Remark
 
-_ENDS = Phrases(
+_TASK_STOPPED = Phrases(
     [
         "(?:consumer|subscri(?:ber|ption)|worker|channel|listener|watch(?:er)?|reflector|poller|receiver|stream|task"
         "|loop)"
         r"\b.{0,80}\b(?:shut ?down|stopped|exited|exiting|ended|closed|cancell?ed|halt(?:ed|ing)|gave up|died)\b",
     ]
 )
-_ENOUGH, _QUIET, _TIMES = 6, timedelta(minutes=30), 4
-"""How often something was done before, and how long, and how many times its longest pause, it has not been since."""
-_STEADY = timedelta(minutes=5)
-_SURE = 66
+_MIN_OCCURRENCES, _MIN_SILENCE, _MIN_GAP_FACTOR = 6, timedelta(minutes=30), 4
+"""A routine message must have occurred this often, then be absent this long and for this multiple of its longest
+gap.
+"""
+_MIN_ACTIVE_PERIOD = timedelta(minutes=5)
+_CONFIDENCE = 66
 
 
 @dataclass(frozen=True, slots=True)
-class _Ended:
-    heard: Listened
-    said: Remark
+class _StoppedTask:
+    parsed_log: Listened
+    stop_message: Remark
     work: Remark
     silent: timedelta
 
 
 def ended_work(case: Case) -> Iterator[Finding]:
-    """One finding for each workload."""
+    """Yield a finding for each ready workload whose routine log activity ceased when a task stopped."""
     for workload in case.workloads:
-        heard = (one for one in case.listen_to(workload) if workload.ready and not one.log.previous)
-        if (found := next((ended for one in heard for ended in _ended(one)), None)) is not None:
-            yield _finding(workload, found)
+        logs = (parsed_log for parsed_log in case.listen_to(workload) if workload.ready and not parsed_log.log.previous)
+        if (
+            task := next((stopped for parsed_log in logs for stopped in _find_stopped_tasks(parsed_log)), None)
+        ) is not None:
+            yield _build_finding(workload, task)
 
 
-def _ended(heard: Listened) -> Iterator[_Ended]:
-    ends = [one for one in heard.heard(_ENDS) if one.count < _ENOUGH and _loud(heard, one) and heard.told_at(one.last)]
-    for work in heard.remarks if ends else ():
-        silent = _silent(heard, work) if work.count >= _ENOUGH and _told(heard, work) < Level.WARN else None
-        said = next((one for one in ends if one.last > work.last), None) if silent is not None else None
-        if silent is not None and said is not None:
-            yield _Ended(heard, said, work, silent)
+def _find_stopped_tasks(parsed_log: Listened) -> Iterator[_StoppedTask]:
+    stop_messages = [
+        entry
+        for entry in parsed_log.heard(_TASK_STOPPED)
+        if entry.count < _MIN_OCCURRENCES
+        and _is_warning_or_failure(parsed_log, entry)
+        and parsed_log.told_at(entry.last)
+    ]
+    for work in parsed_log.remarks if stop_messages else ():
+        silent = (
+            _measure_silence(parsed_log, work)
+            if work.count >= _MIN_OCCURRENCES and _log_level(parsed_log, work) < Level.WARN
+            else None
+        )
+        stop_message = (
+            next((entry for entry in stop_messages if entry.last > work.last), None) if silent is not None else None
+        )
+        if silent is not None and stop_message is not None:
+            yield _StoppedTask(parsed_log, stop_message, work, silent)
 
 
-def _silent(heard: Listened, work: Remark) -> timedelta | None:
-    """How long it has not been done while the log went on; None where it pauses so long at times."""
-    times = [at for place in work.places if (at := heard.told_at(place)) is not None]
-    ends = heard.told_at(len(heard.log.lines) - 1)
-    if ends is None or len(times) < _ENOUGH or times[-1] - times[0] < _STEADY:
+def _measure_silence(parsed_log: Listened, work: Remark) -> timedelta | None:
+    """Return how long a routine message has been absent from the log, or None if such a gap is normal."""
+    times = [at for index in work.places if (at := parsed_log.told_at(index)) is not None]
+    log_end = parsed_log.told_at(len(parsed_log.log.lines) - 1)
+    if log_end is None or len(times) < _MIN_OCCURRENCES or times[-1] - times[0] < _MIN_ACTIVE_PERIOD:
         return None
-    longest = max(later - earlier for earlier, later in pairwise(times))
-    silent = ends - times[-1]
-    return silent if silent >= max(_QUIET, _TIMES * longest) else None
+    longest_gap = max(later - earlier for earlier, later in pairwise(times))
+    silent = log_end - times[-1]
+    return silent if silent >= max(_MIN_SILENCE, _MIN_GAP_FACTOR * longest_gap) else None
 
 
-def _loud(heard: Listened, said: Remark) -> bool:
-    return _told(heard, said) >= Level.WARN or failure_in(said.line) is not None
+def _is_warning_or_failure(parsed_log: Listened, entry: Remark) -> bool:
+    return _log_level(parsed_log, entry) >= Level.WARN or failure_in(entry.line) is not None
 
 
-def _told(heard: Listened, remark: Remark) -> Level:
-    """How loud a line is, or the head of the record that it goes on with."""
-    return max(level_of(line.encode("utf-8", "replace")) for line in (remark.line, heard.heading(remark.last)))
+def _log_level(parsed_log: Listened, remark: Remark) -> Level:
+    """Return the level of the line or of the multi-line record that contains it, whichever is higher."""
+    return max(level_of(line.encode("utf-8", "replace")) for line in (remark.line, parsed_log.heading(remark.last)))
 
 
-def _finding(workload: Workload, found: _Ended) -> Finding:
-    log, line = found.heard.log, found.said.line
-    told = known_errors.first_of(known_errors.possible_in(found.said.low), line)
-    minutes = int(found.silent.total_seconds() // 60)
+def _build_finding(workload: Workload, task: _StoppedTask) -> Finding:
+    log, line = task.parsed_log.log, task.stop_message.line
+    signature = known_errors.first_of(known_errors.possible_in(task.stop_message.low), line)
+    minutes = int(task.silent.total_seconds() // 60)
     restart = f"kubectl rollout restart {workload.kind}/{workload.name} -n {workload.namespace}"
-    then = f" Then: {told.advice['remedy']}" if told is not None else " Its liveness probe should see that."
+    follow_up = (
+        f" Then: {signature.advice['remedy']}" if signature is not None else " Make its liveness probe detect this."
+    )
     return of_workload(
         Cause.APPLICATION_ERROR,
         workload,
         list(workload.ready),
         log.container,
-        confidence=_SURE,
+        confidence=_CONFIDENCE,
         summary=(
-            f"container {log.container} runs, but a part of it has ended: {gist(line, 200)}; for {minutes} min it has "
-            f"not done what it did all the time before: {gist(found.work.line, 100)}"
+            f"container {log.container} is running, but one of its tasks has stopped: {gist(line, 200)}; its routine "
+            f"activity has been missing for {minutes} min: {gist(task.work.line, 100)}"
         ),
-        evidence=[citing.of_log(log, line), citing.of_log(log, found.work.line)],
-        facts={"remedy": f"Restart it: {restart}.{then}"[:256]},
+        evidence=[citing.of_log(log, line), citing.of_log(log, task.work.line)],
+        facts={"remedy": f"Restart it: {restart}.{follow_up}"[:256]},
     )

@@ -1,4 +1,4 @@
-"""Pods are evicted: for their own use of local storage, for want of something on their node, or by a controller."""
+"""Pods are evicted for exceeding a local storage limit, because of node pressure, or by a controller."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ QUESTION = Question(
     needs=Needs(events=True),
 )
 
-_OWN = tuple(
+_STORAGE_LIMIT_PATTERNS = tuple(
     re.compile(pattern)
     for pattern in (
         r"ephemeral local storage usage exceeds the total limit of containers (?P<limit>[\w.]{1,32}?)\.?(?:\s|$)",
@@ -33,50 +33,52 @@ _OWN = tuple(
         r"Usage of EmptyDir volume \"(?P<volume>[^\"]{1,63})\" exceeds the limit \"(?P<limit>[^\"]{1,32})\"",
     )
 )
-_OF_NODE = re.compile(r"The node was low on resource: \[?(?P<resource>[\w-]{1,64})")
-_GREEDY = re.compile(
+_NODE_LOW_ON_RESOURCE = re.compile(r"The node was low on resource: \[?(?P<resource>[\w-]{1,64})")
+_OVER_REQUEST = re.compile(
     r"Container (?P<container>\S{1,63}) was using (?P<used>\S{1,32}), "
     r"(?:request is|which exceeds its request of) (?P<request>\w{1,32})"
 )
 """https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/eviction/helpers.go"""
-_OF_NODE_TOLD = 86
-"""It says more than the node's own condition."""
-_USED = re.compile(r"\s*(?P<count>\d+(?:\.\d+)?)(?P<unit>[KMGT]?)\s+(?P<folder>/\S{1,300}?)/?\s*$")
+_NODE_EVICTION_CONFIDENCE = 86
+"""An eviction message is more specific than the node's pressure condition."""
+_DU_LINE = re.compile(r"\s*(?P<count>\d+(?:\.\d+)?)(?P<unit>[KMGT]?)\s+(?P<folder>/\S{1,300}?)/?\s*$")
 _UNITS = {"": 1, "K": 2**10, "M": 2**20, "G": 2**30, "T": 2**40}
 _THRESHOLD = re.compile(r"Threshold quantity: (?P<least>\w{1,32})")
-_SHARE = 10
-"""Less than a tenth of what was missing did not fill the node."""
+_MAX_THRESHOLD_TO_USAGE_RATIO = 10
+"""A container that used less than a tenth of the eviction threshold did not exhaust the node."""
 _CONDITIONS = {"memory": "MemoryPressure", "pids": "PIDPressure"}
-"""Whatever else runs out is of the disk."""
+"""Node conditions by exhausted resource. All other resources map to DiskPressure."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and resource, for each node, and for each workload that somebody removes."""
+    """Yield a finding for each exceeded storage limit, node under pressure and workload evicted by a controller."""
     yield from removed(case)
     yield from departed(case)
-    own: set[tuple[str, str]] = set()
+    reported: set[tuple[str, str]] = set()
     nodes: dict[str, list[tuple[Workload, Object, Citation, str]]] = {}
     for workload in case.workloads:
         for pod in workload.pods:
-            told = _told(case, pod)
-            if told is None:
+            eviction = _find_eviction_message(case, pod)
+            if eviction is None:
                 continue
-            message, citation = told
-            for match in (match for pattern in _OWN if (match := pattern.search(message)) is not None):
+            message, citation = eviction
+            for match in (
+                match for pattern in _STORAGE_LIMIT_PATTERNS if (match := pattern.search(message)) is not None
+            ):
                 resource = "emptyDir" if "volume" in match.groupdict() else "ephemeralStorage"
-                if (workload.ref, resource) not in own:
-                    own.add((workload.ref, resource))
-                    yield _of_pod(workload, pod, resource, match, citation)
-            node, low = fields.text(pod, "spec", "nodeName"), _OF_NODE.search(message)
-            if low is not None:
-                nodes.setdefault(node, []).append((workload, pod, citation, low["resource"]))
+                if (workload.ref, resource) not in reported:
+                    reported.add((workload.ref, resource))
+                    yield _build_pod_finding(workload, pod, resource, match, citation)
+            node, shortage = fields.text(pod, "spec", "nodeName"), _NODE_LOW_ON_RESOURCE.search(message)
+            if shortage is not None:
+                nodes.setdefault(node, []).append((workload, pod, citation, shortage["resource"]))
     for name, evicted in nodes.items():
-        yield _of_node(case, name, evicted)
+        yield _build_node_finding(case, name, evicted)
 
 
-def _told(case: Case, pod: Object) -> tuple[str, Citation] | None:
-    """The kubelet's words about a pod that it evicted lately: in the pod's status, or in an event about it."""
-    message = fields.text(pod, "status", "message")  # a table has none
+def _find_eviction_message(case: Case, pod: Object) -> tuple[str, Citation] | None:
+    """Return and cite the kubelet's message about a recent eviction, from the pod's status or an event."""
+    message = fields.text(pod, "status", "message")  # absent in kubectl table output
     if message and fields.text(pod, "status", "reason") == "Evicted" and case.fresh(_evicted_at(pod)):
         return message, citing.of_object(pod, "status.message")
     events = case.events(pod, "Evicted")
@@ -84,96 +86,107 @@ def _told(case: Case, pod: Object) -> tuple[str, Citation] | None:
 
 
 def _evicted_at(pod: Object) -> datetime | None:
-    """Where nothing tells, not before it was made: a younger one was evicted lately, of an older one an event tells."""
-    ended = [fields.moment(c.status, "state", "terminated", "finishedAt") for c in pods.containers(pod)]
-    turned = fields.moment(fields.condition(pod, "DisruptionTarget"), "lastTransitionTime")
-    return turned or max((at for at in ended if at is not None), default=fields.created(pod))
+    """Return the eviction time, falling back to the pod's creation time as a lower bound."""
+    finish_times = [fields.moment(c.status, "state", "terminated", "finishedAt") for c in pods.containers(pod)]
+    disrupted_at = fields.moment(fields.condition(pod, "DisruptionTarget"), "lastTransitionTime")
+    return disrupted_at or max((at for at in finish_times if at is not None), default=fields.created(pod))
 
 
-def _of_pod(workload: Workload, pod: Object, resource: str, match: re.Match[str], citation: Citation) -> Finding:
-    named = match.groupdict()
-    what = f"its volume {named['volume']}" if named.get("volume") else "its local storage"
+def _build_pod_finding(
+    workload: Workload, pod: Object, resource: str, match: re.Match[str], citation: Citation
+) -> Finding:
+    groups = match.groupdict()
+    storage = f"its volume {groups['volume']}" if groups.get("volume") else "its local storage"
     return of_workload(
         Cause.RESOURCE_LIMIT_REACHED,
         workload,
         [pod],
-        named.get("container") or "",
+        groups.get("container") or "",
         confidence=90,
-        summary=f"pod {fields.name(pod)} was evicted: {what} holds more than its limit of {named['limit']} allows",
+        summary=f"pod {fields.name(pod)} was evicted: {storage} exceeds the limit of {groups['limit']}",
         evidence=[citation, citing.of_object(pod, "status.reason")],
         facts={
             "resource": resource,
-            "limit": named["limit"],
-            "remedy": f"Find what fills {what} (logs, temporary files, caches) and clean it up, or raise the limit "
+            "limit": groups["limit"],
+            "remedy": f"Find what fills {storage} (logs, temporary files, caches) and clean it up, or raise the limit "
             f"({'sizeLimit' if resource == 'emptyDir' else 'ephemeral-storage'}).",
         },
     )
 
 
-def _of_node(case: Case, name: str, evicted: list[tuple[Workload, Object, Citation, str]]) -> Finding:
-    """Where a paste does not name the node, it is about who was evicted."""
+def _build_node_finding(case: Case, name: str, evicted: list[tuple[Workload, Object, Citation, str]]) -> Finding:
+    """Build a NodePressure finding. If pasted evidence omits the node name, its object is the evicted workload."""
     resource = evicted[0][3]
     condition = _CONDITIONS.get(resource, "DiskPressure")
     node = case.find(kinds.NODE, "", name) or {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}}
-    called = f"node {name}" if name else "a node"
+    node_label = f"node {name}" if name else "a node"
     victims = ", ".join(sorted({workload.ref for workload, *_ in evicted}))
     facts = {"node": name, "condition": condition, "reason": "Evicted"}
-    taking = ((workload, _greedy(citation.value)) for workload, _, citation, _ in evicted)
-    taker, greedy = next((pair for pair in taking if pair[1] is not None), (None, None))
-    uses = ""
-    if taker is not None and greedy is not None:
-        uses = f"; container {greedy['container']} used {greedy['used']} and requests {greedy['request']}"
+    candidates = ((workload, _match_heavy_consumer(citation.value)) for workload, _, citation, _ in evicted)
+    consumer, usage = next((pair for pair in candidates if pair[1] is not None), (None, None))
+    detail = ""
+    if consumer is not None and usage is not None:
+        detail = f"; container {usage['container']} used {usage['used']} and requests {usage['request']}"
         facts["remedy"] = Remedy(
-            f"Raise the request for {resource} of container {greedy['container']} in "
-            f"{taker.short} to what it uses ({greedy['used']}): then it is put where there is "
-            "room.",
-            target=taker.short,
+            f"Raise the {resource} request of container {usage['container']} in {consumer.short} to its usage "
+            f"({usage['used']}), so that it is scheduled on a node with enough capacity.",
+            target=consumer.short,
         )
     elif (error := told(evicted[0][2].value)) is not None:
         facts["remedy"] = remedy_on(error, name)
-    if (filler := _filler(case, name)) is not None:
-        pod = f"{fields.namespace(filler)}/{fields.name(filler)}"
-        uses += f"; by far most on its disk is of pod {pod}"
+    if (disk_consumer := _find_top_disk_consumer(case, name)) is not None:
+        pod = f"{fields.namespace(disk_consumer)}/{fields.name(disk_consumer)}"
+        detail += f"; pod {pod} accounts for most of the disk usage"
         facts["remedy"] = (
-            f"Delete what pod {pod} has written to the disk of {name} and nobody needs, and end it, or give it a "
-            "volume of its own."
+            f"Delete the unneeded files that pod {pod} wrote to the disk of {name}, then stop the pod or give it a "
+            "dedicated volume."
         )
     return of_object(
         Cause.NODE_PRESSURE,
         node if name else evicted[0][0].object,
-        confidence=_OF_NODE_TOLD,
-        summary=f"{called} ran out of {resource} and evicted pods of {victims}{uses}",
+        confidence=_NODE_EVICTION_CONFIDENCE,
+        summary=f"{node_label} ran out of {resource} and evicted pods of {victims}{detail}",
         evidence=tuple(citation for _, _, citation, _ in evicted[:4]),
         facts=facts,
-        about=[filler, *(one for workload, pod, *_ in evicted for one in (workload, pod))],
+        about=[disk_consumer, *(affected for workload, pod, *_ in evicted for affected in (workload, pod))],
     )
 
 
-def _greedy(message: str) -> re.Match[str] | None:
-    """The container that the kubelet names, where it used more than was missing."""
-    used, short = _GREEDY.search(message), _THRESHOLD.search(message)
-    if used is None or short is None:
-        return used
-    had, least = (fields.quantity(m.groupdict(), key) for m, key in ((used, "used"), (short, "least")))
-    return used if had is None or least is None or had * _SHARE >= least else None
+def _match_heavy_consumer(message: str) -> re.Match[str] | None:
+    """Match the container named in the eviction message, unless its usage is negligible compared with the
+    threshold.
+    """
+    usage_match, threshold_match = _OVER_REQUEST.search(message), _THRESHOLD.search(message)
+    if usage_match is None or threshold_match is None:
+        return usage_match
+    usage, threshold = (
+        fields.quantity(m.groupdict(), key) for m, key in ((usage_match, "used"), (threshold_match, "least"))
+    )
+    return (
+        usage_match
+        if usage is None or threshold is None or usage * _MAX_THRESHOLD_TO_USAGE_RATIO >= threshold
+        else None
+    )
 
 
-def _filler(case: Case, node: str) -> Object | None:
-    """The pod that has most on a node's disk, where somebody saved what ``du`` says of folders there."""
-    there = [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") == node]
-    owners = {folder: pod for pod in there for folder in _folders(pod)}
-    found = [
+def _find_top_disk_consumer(case: Case, node: str) -> Object | None:
+    """Return the pod with over half of all pods' disk usage on the node, according to ``du`` output in the
+    evidence.
+    """
+    node_pods = [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") == node]
+    owners = {folder: pod for pod in node_pods for folder in _pod_directories(pod)}
+    usages = [
         (float(m["count"]) * _UNITS[m["unit"]], owners[folder])
         for note in case.evidence.notes
         for line in note.lines
-        if (m := _USED.match(line)) is not None and (folder := m["folder"].rpartition("/pods/")[2]) in owners
+        if (m := _DU_LINE.match(line)) is not None and (folder := m["folder"].rpartition("/pods/")[2]) in owners
     ]
-    size, most = max(found, key=lambda one: one[0], default=(0.0, None))
-    return most if size > sum(size for size, _ in found) / 2 else None
+    size, largest = max(usages, key=lambda entry: entry[0], default=(0.0, None))
+    return largest if size > sum(size for size, _ in usages) / 2 else None
 
 
-def _folders(pod: Object) -> Iterator[str]:
-    """Its own below those of the kubelet, by its uid, and those of the node that it alone writes to."""
+def _pod_directories(pod: Object) -> Iterator[str]:
+    """Yield the pod's kubelet directory name (its UID) and, except for DaemonSet pods, its hostPath directories."""
     yield fields.text(pod, "metadata", "uid")
     if not any(owner.get("kind") == "DaemonSet" for owner in fields.items(pod, "metadata", "ownerReferences")):
         yield from (fields.text(v, "hostPath", "path").rstrip("/") for v in fields.items(pod, "spec", "volumes"))

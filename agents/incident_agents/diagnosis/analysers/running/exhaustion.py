@@ -1,4 +1,4 @@
-"""A program, its runtime or the kernel says that memory ran out, though no container was killed for it."""
+"""An application, its runtime or the kernel reports memory exhaustion, but no container was OOM-killed."""
 
 from __future__ import annotations
 
@@ -23,69 +23,75 @@ QUESTION = Question(
 )
 
 _HEAP, _KILLED = phrases("HeapFull"), phrases("KilledForMemory")
-_OWN_BOUND = (
-    "Raise the program's own bound (Java -Xmx or MaxRAMPercentage, Node --max-old-space-size, PHP memory_limit), and "
-    "keep the container's limit above it; or find what grows."
+_RUNTIME_LIMIT_ADVICE = (
+    "Raise the runtime's memory limit (Java -Xmx or MaxRAMPercentage, Node --max-old-space-size, PHP memory_limit) "
+    "and keep the container's limit above it, or find out why usage grows."
 )
-_PAUSED, _TIMES = 0.1, 3.0
-"""Of its time: as much as the JVM's own goal (GCTimeRatio), or more, is no everyday work."""
-_MUCH = 0.25
-"""So much is none even where nobody knows what its pods did before these."""
+_MIN_GC_TIME_RATIO, _MIN_RISE_FACTOR = 0.1, 3.0
+"""Time spent in garbage collection is abnormal at or above the JVM's own target (GCTimeRatio)."""
+_SEVERE_GC_TIME_RATIO = 0.25
+"""Abnormal even for new pods without a baseline."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload that says so, unless its container was killed for it: that is told elsewhere."""
+    """Yield a finding for each workload with memory errors or excessive GC.
+
+    The ``memory`` analyser covers OOM kills.
+    """
     for workload in case.workloads:
-        heap, killed = (said(case, workload, words, often=1) for words in (_HEAP, _KILLED))
+        heap, killed = (said(case, workload, pattern, often=1) for pattern in (_HEAP, _KILLED))
         killed = [] if killed and ends_late_workers(case, workload) else killed
         if (heap or killed) and not any(map(pods.killed_for_memory, workload.living)):
-            yield _finding(case, workload, heap or killed, own=bool(heap))
-        elif (moved := _collecting(case).get(workload.ref)) is not None:
-            yield _always_collecting(workload, moved)
+            yield _build_log_finding(case, workload, heap or killed, heap_full=bool(heap))
+        elif (gc_time := _find_gc_pressure(case).get(workload.ref)) is not None:
+            yield _build_gc_finding(workload, gc_time)
 
 
 @once
-def _collecting(case: Case) -> dict[str, Movement]:
-    """By workload: those that spend much more of their time on freeing memory than before, until now."""
+def _find_gc_pressure(case: Case) -> dict[str, Movement]:
+    """Return the GC time metric of each workload where it is much higher than before and still elevated."""
     return {
         m.subject: m
         for m in movements(case)
-        if m.measure is Measure.COLLECTING and m.after >= _PAUSED and not m.passes
-        if m.rose >= _TIMES or (m.after >= _MUCH and (w := case.by_ref.get(m.subject)) is not None and is_new(w, m))
+        if m.measure is Measure.COLLECTING and m.after >= _MIN_GC_TIME_RATIO and not m.passes
+        if m.rose >= _MIN_RISE_FACTOR
+        or (m.after >= _SEVERE_GC_TIME_RATIO and (w := case.by_ref.get(m.subject)) is not None and is_new(w, m))
     }
 
 
-def _always_collecting(workload: Workload, moved: Movement) -> Finding:
-    before = f", {moved.before or 0:.0%} before" if moved.rose >= _TIMES else ""
+def _build_gc_finding(workload: Workload, gc_time: Movement) -> Finding:
+    before = f", up from {gc_time.before or 0:.0%}" if gc_time.rose >= _MIN_RISE_FACTOR else ""
     return of_workload(
         Cause.MEMORY_LIMIT_TOO_LOW,
         workload,
-        confidence=76 + (8 if moved.after >= 2 * _PAUSED else 0),
-        summary=f"{workload.ref} has too little memory for what it does: it spends {min(moved.after, 1.0):.0%} of its "
-        f"time on collecting garbage{before}",
-        evidence=[moved.citation],
+        confidence=76 + (8 if gc_time.after >= 2 * _MIN_GC_TIME_RATIO else 0),
+        summary=(
+            f"{workload.ref} is short of memory: it spends {min(gc_time.after, 1.0):.0%} of its time in garbage "
+            f"collection{before}"
+        ),
+        evidence=[gc_time.citation],
     )
 
 
-def _finding(case: Case, workload: Workload, heard: list[tuple[Log, str]], *, own: bool) -> Finding:
-    log, line = heard[-1]
+def _build_log_finding(case: Case, workload: Workload, matches: list[tuple[Log, str]], *, heap_full: bool) -> Finding:
+    log, line = matches[-1]
     pod = next(p for p in workload.living if fields.name(p) == log.pod)
     container = pods.container(pod, log.container)
-    sick = case.unwell(pod)
-    evidence = [citing.of_log(log_, text) for log_, text in heard[:3]]
+    unhealthy = case.unwell(pod)
+    evidence = [citing.of_log(log_, text) for log_, text in matches[:3]]
     if container is not None and container.restarts:
         evidence.append(citing.of_object(pod, f"{container.path}.restartCount"))
     limit = fields.text(container.spec, "resources", "limits", "memory") if container is not None else ""
-    what = "a process of it was killed for memory"
-    if own:
-        what = "its own bound of memory, not that of the container, is reached"
+    problem = "one of its processes was OOM-killed"
+    if heap_full:
+        problem = "it reached the runtime's memory limit, not the container's"
     return of_workload(
         Cause.MEMORY_LIMIT_TOO_LOW,
         workload,
         [pod],
         log.container,
-        confidence=78 if sick else 54,
-        summary=f"container {log.container} runs out of memory: {what}: {message_of(line, 300)}",
+        confidence=78 if unhealthy else 54,
+        summary=f"container {log.container} runs out of memory: {problem}: {message_of(line, 300)}",
         evidence=evidence,
-        facts={"memoryLimit": limit, "remedy": _OWN_BOUND if own else ""},
+        facts={"memoryLimit": limit, "remedy": _RUNTIME_LIMIT_ADVICE if heap_full else ""},
     )

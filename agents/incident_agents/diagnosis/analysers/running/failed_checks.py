@@ -1,4 +1,4 @@
-"""A page of health sums up several checks: which of them fails, and whether that is about somebody else."""
+"""Identification of the failing check behind an aggregate health endpoint, and the dependency involved."""
 
 from __future__ import annotations
 
@@ -15,15 +15,19 @@ from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.logs.transcript import LATELY
 
 _FAILED = phrases("CheckFailed")
-_OF_MAIL = re.compile(r"host, port: ([\w.-]{1,253}), (\d{1,5})")
+_MAIL_ADDRESS = re.compile(r"host, port: ([\w.-]{1,253}), (\d{1,5})")
 """Jakarta Mail's MailConnectException."""
-_RECORD = 4
-"""Lines in which it says why: its own, and the beginning of an exception."""
+_MAX_RECORD_LINES = 4
+"""Lines searched for the reason: the failure line and the start of the exception."""
 
 
 @dataclass(frozen=True, slots=True)
 class FailedCheck:
-    """``of_others``: it does not reach somebody, which no restart mends. ``missed``: whom, where it says so."""
+    """A failing health check.
+
+    ``of_others`` is True if a dependency is unreachable, which a restart cannot fix. ``missed`` is its address, if
+    logged.
+    """
 
     name: str
     cited: Citation
@@ -32,22 +36,29 @@ class FailedCheck:
 
 
 def failed_check(case: Case, failing: Failing) -> FailedCheck | None:
-    """The last one that the container names, before it was ended or since."""
+    """Return the most recent failed check in the container's current or previous log."""
     for log in case.logs(failing.pod, failing.container.name):
-        listened = case.listen(log)
-        told = (remark for remark in listened.holding(_FAILED.texts) if _FAILED.search(remark.line))
-        last = max(told, key=lambda remark: remark.last, default=None)
-        said = _FAILED.search(last.line) if last is not None else None
-        if last is not None and said is not None and listened.recency(last.last) >= LATELY:
-            why = log.lines[last.last : last.last + _RECORD]
-            of_others = any(map(TROUBLE.search, why))
+        parsed_log = case.listen(log)
+        failures = (remark for remark in parsed_log.holding(_FAILED.texts) if _FAILED.search(remark.line))
+        last = max(failures, key=lambda remark: remark.last, default=None)
+        match = _FAILED.search(last.line) if last is not None else None
+        if last is not None and match is not None and parsed_log.recency(last.last) >= LATELY:
+            record = log.lines[last.last : last.last + _MAX_RECORD_LINES]
+            is_dependency = any(map(TROUBLE.search, record))
             return FailedCheck(
-                said["name"], citing.of_log(log, last.line), of_others, _missed(why) if of_others else None
+                match["name"],
+                citing.of_log(log, last.line),
+                is_dependency,
+                _find_unreachable_address(record) if is_dependency else None,
             )
     return None
 
 
-def _missed(record: Sequence[str]) -> Address | None:
-    """The first host in its lines about a connection; a name says more than a number."""
-    lines = [_OF_MAIL.sub(r"\1:\2", line) for line in record if TROUBLE.search(line) or _OF_MAIL.search(line)]
-    return min((address for line in lines for address in hosts(line)), key=lambda one: is_ip(one.host), default=None)
+def _find_unreachable_address(record: Sequence[str]) -> Address | None:
+    """Return the first address in the record's connection errors, preferring host names to IPs."""
+    lines = [_MAIL_ADDRESS.sub(r"\1:\2", line) for line in record if TROUBLE.search(line) or _MAIL_ADDRESS.search(line)]
+    return min(
+        (address for line in lines for address in hosts(line)),
+        key=lambda candidate: is_ip(candidate.host),
+        default=None,
+    )

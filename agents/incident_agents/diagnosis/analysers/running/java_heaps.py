@@ -1,4 +1,4 @@
-"""How much memory a Java program takes for its heap, by what the JVM says of itself at its start."""
+"""Parsing of the maximum heap size from JVM startup logs."""
 
 from __future__ import annotations
 
@@ -10,20 +10,20 @@ from incident_commander.evidence import citing
 from incident_commander.ports import Object
 
 _UNITS = {"K": 1 << 10, "M": 1 << 20, "G": 1 << 30}
-_SAID = re.compile(
+_MAX_HEAP_PATTERN = re.compile(
     # -Xlog:gc+init: https://github.com/openjdk/jdk/blob/master/src/hotspot/share/gc/shared/gcInitLogger.cpp
     r"Heap Max Capacity: (?P<size>\d{1,9})(?P<unit>[KMG])|"
     # -XshowSettings:vm: https://github.com/openjdk/jdk/blob/master/src/java.base/share/classes/sun/launcher/LauncherHelper.java
     r"Max\. Heap Size(?: \(Estimated\))?: (?P<shown>\d{1,9}(?:\.\d{1,3})?)(?P<of>[KMG])"
 )
-_WORDS = ("heap max capacity", "max. heap size")
+_KEYWORDS = ("heap max capacity", "max. heap size")
 
 
 def heap_of(case: Case, pod: Object, container: str) -> tuple[int, Citation] | None:
-    """In bytes, with the line that tells it."""
+    """Return the JVM's maximum heap size in bytes and a citation of the log line, or None."""
     for log in case.logs(pod, container):
-        for remark in case.listen(log).holding(_WORDS):
-            if (said := _SAID.search(remark.line)) is not None:
-                size = float(said["size"] or said["shown"]) * _UNITS[said["unit"] or said["of"]]
+        for remark in case.listen(log).holding(_KEYWORDS):
+            if (match := _MAX_HEAP_PATTERN.search(remark.line)) is not None:
+                size = float(match["size"] or match["shown"]) * _UNITS[match["unit"] or match["of"]]
                 return int(size), citing.of_log(log, remark.line)
     return None

@@ -1,4 +1,4 @@
-"""Who set a container's limit: an autoscaler, a namespace's default, or the newest revision, which lowered it."""
+"""The source of a container's resource limit: a VPA, a LimitRange default or the newest revision."""
 
 from __future__ import annotations
 
@@ -19,15 +19,17 @@ from incident_commander.ports import Object
 
 Resource = Literal["cpu", "memory"]
 
-_BY_VPA = re.compile(r"Pod resources updated by (?P<vpa>[a-z0-9.-]{1,253}):(?P<what>.*)", re.DOTALL)
+_VPA_ANNOTATION = re.compile(r"Pod resources updated by (?P<vpa>[a-z0-9.-]{1,253}):(?P<what>.*)", re.DOTALL)
 """https://github.com/kubernetes/autoscaler: vertical-pod-autoscaler/pkg/admission-controller/resource/pod/patch"""
-_DEFAULTED = re.compile(r"(?P<what>[a-z, -]{1,80}) limit for (?:init )?container (?P<container>[a-z0-9-]{1,63})")
+_LIMIT_RANGER_ANNOTATION = re.compile(
+    r"(?P<what>[a-z, -]{1,80}) limit for (?:init )?container (?P<container>[a-z0-9-]{1,63})"
+)
 """https://github.com/kubernetes/kubernetes: plugin/pkg/admission/limitranger"""
 
 
 @dataclass(frozen=True, slots=True)
 class Origin:
-    """``words`` go on after the limit. ``autoscaler``: what sets it again, whatever the template says."""
+    """The source of a limit. ``words`` follows the limit in the summary; ``autoscaler`` overrides the pod template."""
 
     words: str
     cited: tuple[Citation, ...]
@@ -35,90 +37,108 @@ class Origin:
     avoid: str = ""
     autoscaler: Object | None = None
     before: Decimal | None = None
-    """What was allowed before, or is by the template."""
+    """The previous limit, or the limit in the pod template."""
 
 
 def origin(case: Case, workload: Workload, pod: Object, container: pods.Container, resource: Resource) -> Origin | None:
-    """None where its template has the limit since long, or nobody knows."""
+    """Return what set or lowered the limit, or None if it is long-standing or its source is unknown."""
     limit = fields.quantity(container.spec, "resources", "limits", resource)
     if limit is None:
         return None
     template = workload.template_of(container.name)
-    written = fields.quantity(template, "resources", "limits", resource)
-    if template and written != limit:
-        return _by_autoscaler(case, workload, pod, container, resource, written) or (
-            _by_default(case, workload, pod, container, resource, limit) if written is None else None
+    template_limit = fields.quantity(template, "resources", "limits", resource)
+    if template and template_limit != limit:
+        return _find_vpa_origin(case, workload, pod, container, resource, template_limit) or (
+            _find_limit_range_origin(case, workload, pod, container, resource, limit)
+            if template_limit is None
+            else None
         )
     before = fields.quantity(workload.previous_container(container.name), "resources", "limits", resource)
     if not workload.previous_container(container.name) or (before is not None and before <= limit):
         return None
-    places = [(obj, path) for obj, path in workload.differences(container.name) if path.endswith(".resources")]
-    was = f"lowered from {_text(before, resource)}" if before is not None else "introduced"
-    words = f"which the newest revision {was}"
-    return Origin(words, tuple(citing.of_object(obj, path) for obj, path in places), before=before)
+    changed_fields = [(obj, path) for obj, path in workload.differences(container.name) if path.endswith(".resources")]
+    change = f"lowered from {_format_quantity(before, resource)}" if before is not None else "introduced"
+    description = f"which the newest revision {change}"
+    return Origin(description, tuple(citing.of_object(obj, path) for obj, path in changed_fields), before=before)
 
 
 def at_setter(finding: Finding, set_by: Origin | None) -> Finding:
-    """The finding about what is to be changed: an autoscaler that sets the limit again, else as it is."""
+    """Make the autoscaler the finding's object if it controls the limit. Otherwise return the finding unchanged."""
     if set_by is None or set_by.autoscaler is None:
         return finding
     ref = reference(set_by.autoscaler)
     return replace(finding, object=target_of(set_by.autoscaler), about=finding.about | {ref})
 
 
-def _by_autoscaler(
-    case: Case, workload: Workload, pod: Object, container: pods.Container, resource: Resource, written: Decimal | None
+def _find_vpa_origin(
+    case: Case,
+    workload: Workload,
+    pod: Object,
+    container: pods.Container,
+    resource: Resource,
+    template_limit: Decimal | None,
 ) -> Origin | None:
-    said = _BY_VPA.match(fields.text(pod, "metadata", "annotations", "vpaUpdates"))
-    if said is None or f"{resource} limit" not in said["what"]:
+    match = _VPA_ANNOTATION.match(fields.text(pod, "metadata", "annotations", "vpaUpdates"))
+    if match is None or f"{resource} limit" not in match["what"]:
         return None
-    name, place = said["vpa"], workload.namespace
-    vpa = case.find(kinds.VERTICAL_POD_AUTOSCALER, place, name)
-    instead = f" instead of {_text(written, resource)}" if written is not None else ""
-    at_least = f" ({_text(written, resource)} in the template of {workload.short})" if written is not None else ""
+    name, namespace = match["vpa"], workload.namespace
+    vpa = case.find(kinds.VERTICAL_POD_AUTOSCALER, namespace, name)
+    instead = f" instead of {_format_quantity(template_limit, resource)}" if template_limit is not None else ""
+    template_note = (
+        f" ({_format_quantity(template_limit, resource)} in the template of {workload.short})"
+        if template_limit is not None
+        else ""
+    )
     cited = [citing.of_object(pod, "metadata.annotations")]
-    for n, wish in enumerate(fields.items(vpa, "status", "recommendation", "containerRecommendations")):
-        if vpa is not None and fields.text(wish, "containerName") == container.name:
+    for n, recommendation in enumerate(fields.items(vpa, "status", "recommendation", "containerRecommendations")):
+        if vpa is not None and fields.text(recommendation, "containerName") == container.name:
             cited.append(citing.of_object(vpa, f"status.recommendation.containerRecommendations[{n}].target"))
     return Origin(
         f"set by VerticalPodAutoscaler {name}{instead}",
         tuple(cited),
-        remedy=f"Give it a minAllowed.{resource} that holds its busiest hour{at_least}, or updateMode Off, and delete "
-        f"the pods: kubectl edit vpa {name} -n {place}",
-        avoid=f"a change of {workload.short} alone: its autoscaler sets the pods' resources again",
+        remedy=(
+            f"Set minAllowed.{resource} to cover peak usage{template_note}, or set updateMode Off, then delete the "
+            f"pods: kubectl edit vpa {name} -n {namespace}"
+        ),
+        avoid=f"changing only {workload.short}: its autoscaler overrides the pods' resources",
         autoscaler=vpa,
-        before=written,
+        before=template_limit,
     )
 
 
-def _by_default(
+def _find_limit_range_origin(
     case: Case, workload: Workload, pod: Object, container: pods.Container, resource: Resource, limit: Decimal
 ) -> Origin | None:
-    """A LimitRange counts when a pod is made: those that are older run on without it."""
-    said = _DEFAULTED.finditer(fields.text(pod, "metadata", "annotations", "kubernetes.io/limit-ranger"))
-    if not any(m["container"] == container.name and resource in m["what"] for m in said):
+    """Return the origin of a LimitRange default. Defaults apply at pod creation, so older pods are unaffected."""
+    matches = _LIMIT_RANGER_ANNOTATION.finditer(
+        fields.text(pod, "metadata", "annotations", "kubernetes.io/limit-ranger")
+    )
+    if not any(m["container"] == container.name and resource in m["what"] for m in matches):
         return None
-    found = None
-    for limits in case.evidence.of(kinds.LIMIT_RANGE):
-        for n, item in enumerate(fields.items(limits, "spec", "limits")):
-            if fields.namespace(limits) == workload.namespace and fields.quantity(item, "default", resource) == limit:
-                found = found or (limits, citing.of_object(limits, f"spec.limits[{n}].default"))
-    name = f"LimitRange {fields.name(found[0])}" if found is not None else "a LimitRange"
-    without = [p for p in workload.ready if not _limited(p, container.name, resource)]
-    older = ", which pods that are older do not have" if without else ""
+    source = None
+    for limit_range in case.evidence.of(kinds.LIMIT_RANGE):
+        for n, item in enumerate(fields.items(limit_range, "spec", "limits")):
+            if (
+                fields.namespace(limit_range) == workload.namespace
+                and fields.quantity(item, "default", resource) == limit
+            ):
+                source = source or (limit_range, citing.of_object(limit_range, f"spec.limits[{n}].default"))
+    name = f"LimitRange {fields.name(source[0])}" if source is not None else "a LimitRange"
+    unlimited_pods = [p for p in workload.ready if not _has_limit(p, container.name, resource)]
+    older = ", which older pods do not have" if unlimited_pods else ""
     return Origin(
-        f"the default of {name} for containers without a limit of their own{older}",
-        (citing.of_object(pod, "metadata.annotations"), *((found[1],) if found is not None else ())),
-        avoid="deleting pods that run without that limit: new ones get it" if without else "",
+        f"the default of {name} for containers that set no limit{older}",
+        (citing.of_object(pod, "metadata.annotations"), *((source[1],) if source is not None else ())),
+        avoid="deleting pods that run without that limit: their replacements will get it" if unlimited_pods else "",
     )
 
 
-def _limited(pod: Object, name: str, resource: Resource) -> bool:
-    found = pods.container(pod, name)
-    return found is not None and fields.quantity(found.spec, "resources", "limits", resource) is not None
+def _has_limit(pod: Object, name: str, resource: Resource) -> bool:
+    container = pods.container(pod, name)
+    return container is not None and fields.quantity(container.spec, "resources", "limits", resource) is not None
 
 
-def _text(amount: Decimal | None, resource: Resource) -> str:
+def _format_quantity(amount: Decimal | None, resource: Resource) -> str:
     if amount is None:
         return "none"
     return format_cpu(amount) if resource == "cpu" else format_memory(int(amount))

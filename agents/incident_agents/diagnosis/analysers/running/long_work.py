@@ -1,4 +1,4 @@
-"""A container gets on with what it does before it serves: it counts towards the end of a migration, or a recovery."""
+"""A container is not ready yet but logs progress on a migration or recovery."""
 
 from __future__ import annotations
 
@@ -12,23 +12,30 @@ from incident_commander.evidence import citing, pods
 from incident_commander.evidence.logs.gist import gist
 
 QUESTION = Question(
-    topic="long work",
+    topic="long-running startup tasks",
     causes={Cause.WORK_IN_PROGRESS},
     needs=Needs(logs=True),
 )
 
-_LOOPS = 3
-"""Who was ended so often in the middle will not reach the end."""
+_CRASH_LOOP_RESTARTS = 3
+"""A container that was interrupted this many times is not expected to finish."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload, of the first container that does."""
+    """Yield a finding for the first container of each workload that logs progress."""
     seen = set()
     for workload, pod in case.sick:
-        if pods.killed_for_memory(pod) or any(probe_kills(case, pod, one.name) for one in pods.containers(pod)):
-            continue  # the same will end it again
+        if pods.killed_for_memory(pod) or any(
+            probe_kills(case, pod, candidate.name) for candidate in pods.containers(pod)
+        ):
+            continue  # it will be killed again before it finishes
         for container in pods.containers(pod):
-            if workload.ref in seen or not container.running or container.ready or container.restarts >= _LOOPS:
+            if (
+                workload.ref in seen
+                or not container.running
+                or container.ready
+                or container.restarts >= _CRASH_LOOP_RESTARTS
+            ):
                 continue
             log = next((log for log in case.logs(pod, container.name) if not log.previous), None)
             if log is None or not (line := counting(log.lines)):
@@ -40,6 +47,6 @@ def analyse(case: Case) -> Iterator[Finding]:
                 [pod],
                 container.name,
                 confidence=88,
-                summary=f"container {container.name} is still at work, and gets on: {gist(line, 200)}",
+                summary=f"container {container.name} is still starting and is making progress: {gist(line, 200)}",
                 evidence=[citing.of_log(log, line), citing.of_object(pod, f"{container.path}.state.running.startedAt")],
             )

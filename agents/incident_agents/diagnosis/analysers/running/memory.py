@@ -1,7 +1,7 @@
-"""Memory: is the limit too low for what the container needs, or does the container never give back?
+"""A container's memory limit is too low, or the container leaks memory.
 
-Told apart by the working set before each kill: a container that needs more than it may have runs into its
-limit at once and stays flat; one that leaks grows steadily for as long as it lives.
+The working set before each OOM kill distinguishes the two. With a limit that is too low, usage reaches it quickly and
+stays flat. With a leak, usage grows steadily over the container's lifetime.
 """
 
 from __future__ import annotations
@@ -35,124 +35,139 @@ QUESTION = Question(
 )
 
 _MIB = 1024 * 1024
-_SIGKILL = 137
-_QUICK = timedelta(seconds=120)
-"""Killed within this time after its start: the limit does not even hold what starting takes."""
+_SIGKILL_EXIT_CODE = 137
+_STARTUP_WINDOW = timedelta(seconds=120)
+"""An OOM kill within this time means that the limit is too low even for startup."""
 
-_LONG, _AGAIN = timedelta(hours=1), 5
-"""Killed again and again, each time after so long: what starting and working take was there all the while."""
-_MAYBE, _STEADY, _EVERY_POINT = 0.5, 0.85, 0.95
-"""Of the steadiness of growth."""
-_SOON = 0.5
-"""Hours."""
+_MIN_LEAK_UPTIME, _MIN_LEAK_RESTARTS = timedelta(hours=1), 5
+"""Repeated kills after this much uptime suggest a leak, because the limit was enough for startup and normal work."""
+_WEAK_TREND, _STEADY_TREND, _MONOTONIC_TREND = 0.5, 0.85, 0.95
+"""Thresholds for ``Growth.steadiness``."""
+_FORECAST_HOURS = 0.5
+"""How far ahead memory growth is extrapolated."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Use:
-    """One container and what is known of its memory."""
+class _MemoryUsage:
+    """A container's memory limit, usage and last OOM kill."""
 
     workload: Workload
     pod: Object
     container: pods.Container
     limit: int | None
     killed: str
-    """Path of the termination by the OOM killer, or empty."""
-    lived: timedelta | None
-    """How long the container lived before that."""
-    shapes: tuple[Growth, ...]
+    """Field path of the OOM termination in the pod, or empty."""
+    uptime: timedelta | None
+    """The container's uptime when it was killed."""
+    trends: tuple[Growth, ...]
     peak: int | None
     points: Points
     cite: Cite | None
-    """Of the series that the points are of; None when there is none."""
+    """Builds a citation of the working set series. None without a series."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Verdict:
     cause: Cause
     confidence: int
-    words: str
-    shape: Growth | None = None
+    description: str
+    trend: Growth | None = None
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and container that was killed for its memory or is about to be."""
-    for uses in grouped(_uses(case), lambda use: (use.workload.ref, use.container.name)).values():
-        use = max(uses, key=_order)
-        most = max((other.peak or 0 for other in uses), default=0)
-        gathers = use.killed and replaying(case, use.pod, use.container) is not None
-        makers = list(series_makers(case, use.workload)) if gathers else []
-        yield from makers
-        if use.killed and _unlimited(use) and not any(_leaks(shape, None) for shape in use.shapes):
-            yield _of_full_node(case, use)
+    """Yield findings for each container that was OOM-killed or is close to its memory limit."""
+    for usages in grouped(_collect_usage(case), lambda usage: (usage.workload.ref, usage.container.name)).values():
+        usage = max(usages, key=_severity_key)
+        peak = max((other.peak or 0 for other in usages), default=0)
+        replays_wal = usage.killed and replaying(case, usage.pod, usage.container) is not None
+        cardinality_findings = list(series_makers(case, usage.workload)) if replays_wal else []
+        yield from cardinality_findings
+        if usage.killed and _has_no_limit(usage) and not any(_is_leaking(trend, None) for trend in usage.trends):
+            yield _build_node_oom_finding(case, usage)
             continue
-        for verdict in _after_kill(use) if use.killed else _before_kill(use):
-            finding = _with_reason(case, use, _finding(use, verdict, most))
-            like_any_cache = verdict.words == _FULL and not case.unwell(use.pod) and not _alerted(case)
-            but_once = use.killed and verdict.shape is None and _got_over(case, use)
-            finding = replace(finding, depends_on=finding.depends_on.union(*(maker.about for maker in makers)))
-            yield replace(finding, confidence=min(finding.confidence, 44)) if like_any_cache or but_once else finding
+        for verdict in _classify_oom_kill(usage) if usage.killed else _classify_near_limit(usage):
+            finding = _add_explanation(case, usage, _build_finding(usage, verdict, peak))
+            likely_cache = (
+                verdict.description == _NEAR_LIMIT_SUMMARY
+                and not case.unwell(usage.pod)
+                and not _has_memory_alert(case)
+            )
+            recovered = usage.killed and verdict.trend is None and _has_recovered(case, usage)
+            finding = replace(
+                finding, depends_on=finding.depends_on.union(*(source.about for source in cardinality_findings))
+            )
+            yield replace(finding, confidence=min(finding.confidence, 44)) if likely_cache or recovered else finding
 
 
-def _unlimited(use: _Use) -> bool:
-    """Whether it is known to have no limit: a table of pods does not show any."""
-    shown = fields.text(use.container.spec, "image")
-    return bool(shown) and use.limit is None and not fields.text(use.pod, "spec", "resources", "limits", "memory")
+def _has_no_limit(usage: _MemoryUsage) -> bool:
+    """Return True if the container is known to have no memory limit. kubectl table output does not show limits."""
+    image = fields.text(usage.container.spec, "image")
+    return bool(image) and usage.limit is None and not fields.text(usage.pod, "spec", "resources", "limits", "memory")
 
 
-def _of_full_node(case: Case, use: _Use) -> Finding:
-    """https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/#node-out-of-memory-behavior"""
-    name, node = use.container.name, f"its node {fields.text(use.pod, 'spec', 'nodeName')}".rstrip()
-    shown = (f"{use.killed}.reason", f"{use.container.path}.restartCount")
+def _build_node_oom_finding(case: Case, usage: _MemoryUsage) -> Finding:
+    """Build a finding for a container without a limit that was killed when its node ran out of memory.
+
+    https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/#node-out-of-memory-behavior
+    """
+    name, node = usage.container.name, f"its node {fields.text(usage.pod, 'spec', 'nodeName')}".rstrip()
+    cited_paths = (f"{usage.killed}.reason", f"{usage.container.path}.restartCount")
     return of_workload(
         Cause.CRASH_LOOP,
-        use.workload,
-        [use.pod],
+        usage.workload,
+        [usage.pod],
         name,
-        confidence=44 if _got_over(case, use) else 76,
+        confidence=44 if _has_recovered(case, usage) else 76,
         summary=f"container {name} has no memory limit, and was killed (OOMKilled) because {node} ran out of memory",
-        evidence=[citing.of_object(use.pod, path) for path in shown],
+        evidence=[citing.of_object(usage.pod, path) for path in cited_paths],
         facts={
-            "exitCode": str(_SIGKILL),
-            "remedy": f"Set resources.requests.memory of {name} to what it needs, so that it gets a node with room. "
-            "See who fills the node: kubectl top pods -A --sort-by=memory",
-            "avoid": "a higher limit: it has none",
+            "exitCode": str(_SIGKILL_EXIT_CODE),
+            "remedy": (
+                f"Set resources.requests.memory of {name} to what it needs, so that it gets a node with enough "
+                "capacity. Find the largest consumers: kubectl top pods -A --sort-by=memory"
+            ),
+            "avoid": "a higher limit: the container has no limit",
         },
     )
 
 
-def _order(use: _Use) -> tuple[bool, int, int]:
-    return bool(use.killed), len(use.shapes), use.container.restarts
+def _severity_key(usage: _MemoryUsage) -> tuple[bool, int, int]:
+    return bool(usage.killed), len(usage.trends), usage.container.restarts
 
 
-def _uses(case: Case) -> Iterator[_Use]:
+def _collect_usage(case: Case) -> Iterator[_MemoryUsage]:
     for workload in case.workloads:
         for pod in workload.living:
             for container in pods.containers(pod):
-                killed, lived = _oom(case, pod, container)
+                killed, uptime = _find_oom_kill(case, pod, container)
                 points, cite = working_set(case, workload, pod, container.name)
                 if killed or len(points):
                     limit = int(fields.quantity(container.spec, "resources", "limits", "memory") or 0) or None
                     peak = int(max(samples(points)[1].tolist(), default=0)) or None
-                    shapes = growths(points)
-                    yield _Use(workload, pod, container, limit, killed, lived, shapes, peak, points, cite)
+                    trends = growths(points)
+                    yield _MemoryUsage(workload, pod, container, limit, killed, uptime, trends, peak, points, cite)
 
 
-def _oom(case: Case, pod: Object, container: pods.Container) -> tuple[str, timedelta | None]:
+def _find_oom_kill(case: Case, pod: Object, container: pods.Container) -> tuple[str, timedelta | None]:
     for state in ("state", "lastState"):
-        ended = fields.mapping(container.status, state, "terminated")
-        killed = fields.integer(ended, "exitCode") == _SIGKILL and _seen_before(case, pod, container)
-        if (fields.text(ended, "reason") != "OOMKilled" and not killed) or killed_for_node(case, pod, container.name):
+        terminated = fields.mapping(container.status, state, "terminated")
+        killed = fields.integer(terminated, "exitCode") == _SIGKILL_EXIT_CODE and _has_oom_alert(case, pod, container)
+        if (fields.text(terminated, "reason") != "OOMKilled" and not killed) or killed_for_node(
+            case, pod, container.name
+        ):
             continue
-        started, finished = fields.moment(ended, "startedAt"), fields.moment(ended, "finishedAt")
+        started, finished = fields.moment(terminated, "startedAt"), fields.moment(terminated, "finishedAt")
         if container.waiting == "CrashLoopBackOff" or case.fresh(finished):
-            lived = finished - started if started is not None and finished is not None else None
-            return f"{container.path}.{state}.terminated", lived
+            uptime = finished - started if started is not None and finished is not None else None
+            return f"{container.path}.{state}.terminated", uptime
     return "", None
 
 
-def _seen_before(case: Case, pod: Object, container: pods.Container) -> bool:
-    """Whether an alert says that this container was killed for its memory: the kubelet forgets the end before the last,
-    and containerd misses some (https://github.com/containerd/containerd/issues/8180).
+def _has_oom_alert(case: Case, pod: Object, container: pods.Container) -> bool:
+    """Return True if an alert reports an OOM kill of this container.
+
+    The kubelet retains only the last termination, and containerd misses some OOM kills
+    (https://github.com/containerd/containerd/issues/8180).
     """
     return any(
         "oom" in alert.name.lower()
@@ -161,183 +176,189 @@ def _seen_before(case: Case, pod: Object, container: pods.Container) -> bool:
     )
 
 
-def _leaks(found: Growth, limit: int | None) -> bool:
-    """Steady growth that matters: a tenth of the limit (or of what is used) from early to late."""
-    return found.steadiness >= _STEADY and found.growth >= 0.1 * (limit or found.peak)
+def _is_leaking(trend: Growth, limit: int | None) -> bool:
+    """Return True if usage grew steadily by at least 10% of the limit, or of the peak if there is no limit."""
+    return trend.steadiness >= _STEADY_TREND and trend.growth >= 0.1 * (limit or trend.peak)
 
 
-def _runs_out(found: Growth, limit: int) -> bool:
-    """Near its limit, and at this pace there soon: a short recording sees only the last part of the way."""
-    steady = found.steadiness >= _EVERY_POINT and found.growth >= 0.01 * limit
-    return steady and found.last >= 0.9 * limit and found.last + found.per_hour * _SOON >= limit
+def _will_reach_limit(trend: Growth, limit: int) -> bool:
+    """Return True if usage is near the limit and will reach it soon. A short series shows only the end of a leak."""
+    steady = trend.steadiness >= _MONOTONIC_TREND and trend.growth >= 0.01 * limit
+    return steady and trend.last >= 0.9 * limit and trend.last + trend.per_hour * _FORECAST_HOURS >= limit
 
 
-def _flat(found: Growth, limit: int) -> bool:
-    return abs(found.growth) <= 0.06 * limit and found.last >= 0.8 * limit
+def _is_flat_near_limit(trend: Growth, limit: int) -> bool:
+    return abs(trend.growth) <= 0.06 * limit and trend.last >= 0.8 * limit
 
 
-def _after_kill(use: _Use) -> list[_Verdict]:
-    leaking = next((s for s in reversed(use.shapes) if _leaks(s, use.limit)), None)
+def _classify_oom_kill(usage: _MemoryUsage) -> list[_Verdict]:
+    leaking = next((s for s in reversed(usage.trends) if _is_leaking(s, usage.limit)), None)
     if leaking is not None:
-        sure = 82 + (6 if sum(_leaks(s, use.limit) for s in use.shapes) > 1 else 0)
+        confidence = 82 + (6 if sum(_is_leaking(s, usage.limit) for s in usage.trends) > 1 else 0)
         return [
-            _Verdict(Cause.MEMORY_LEAK, sure, "grew steadily until it was killed for it", leaking),
+            _Verdict(Cause.MEMORY_LEAK, confidence, "used steadily more memory until it was OOM-killed", leaking),
             _Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 40, "was killed at its memory limit", leaking),
         ]
-    if use.limit is not None and any(_flat(s, use.limit) for s in use.shapes):
-        return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 86, "works flat at its memory limit and was killed there")]
-    if use.lived is not None and use.lived <= _QUICK:
-        again = 6 if use.container.restarts >= 2 else 0
-        words = f"was killed at its memory limit {use.lived.total_seconds():.0f} s after its start"
-        return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 80 + again, words)]
-    if use.lived is not None and use.lived >= _LONG and use.container.restarts >= _AGAIN:
-        words = f"was killed at its memory limit {use.container.restarts} times, the last time after {use.lived}"
-        return [_Verdict(Cause.MEMORY_LEAK, 62, words), _Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 46, words)]
-    few = "was killed at its memory limit; there are too few points to see whether it grows"
-    return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 58, few), _Verdict(Cause.MEMORY_LEAK, 46, few)]
+    if usage.limit is not None and any(_is_flat_near_limit(s, usage.limit) for s in usage.trends):
+        return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 86, "was OOM-killed with stable usage at its memory limit")]
+    if usage.uptime is not None and usage.uptime <= _STARTUP_WINDOW:
+        repeat_bonus = 6 if usage.container.restarts >= 2 else 0
+        description = f"was killed at its memory limit {usage.uptime.total_seconds():.0f} s after starting"
+        return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 80 + repeat_bonus, description)]
+    if usage.uptime is not None and usage.uptime >= _MIN_LEAK_UPTIME and usage.container.restarts >= _MIN_LEAK_RESTARTS:
+        description = (
+            f"was killed at its memory limit {usage.container.restarts} times, the last time after {usage.uptime}"
+        )
+        return [_Verdict(Cause.MEMORY_LEAK, 62, description), _Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 46, description)]
+    inconclusive = "was killed at its memory limit; there are too few samples to rule out a leak"
+    return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 58, inconclusive), _Verdict(Cause.MEMORY_LEAK, 46, inconclusive)]
 
 
-def _before_kill(use: _Use) -> list[_Verdict]:
-    """Not killed yet: only what is close to its limit is worth a word."""
-    if use.limit is None or not use.shapes:
+def _classify_near_limit(usage: _MemoryUsage) -> list[_Verdict]:
+    """Classify a container that has not been OOM-killed. Only usage close to the limit is reported."""
+    if usage.limit is None or not usage.trends:
         return []
-    now = use.shapes[-1]
-    if now.last >= 0.7 * use.limit and _MAYBE <= now.steadiness < _STEADY:
-        now = _since_it_changed(use.points) or now
-    if (_leaks(now, use.limit) or _runs_out(now, use.limit)) and now.last >= 0.7 * use.limit:
-        sure = 62 + (10 if now.last >= 0.85 * use.limit else 0)
-        return [_Verdict(Cause.MEMORY_LEAK, sure, "grows steadily toward its memory limit", now)]
-    if now.last >= 0.95 * use.limit and abs(now.growth) <= 0.06 * use.limit:
-        return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 56, _FULL)]
+    trend = usage.trends[-1]
+    if trend.last >= 0.7 * usage.limit and _WEAK_TREND <= trend.steadiness < _STEADY_TREND:
+        trend = _growth_since_change(usage.points) or trend
+    if (_is_leaking(trend, usage.limit) or _will_reach_limit(trend, usage.limit)) and trend.last >= 0.7 * usage.limit:
+        confidence = 62 + (10 if trend.last >= 0.85 * usage.limit else 0)
+        return [_Verdict(Cause.MEMORY_LEAK, confidence, "grows steadily toward its memory limit", trend)]
+    if trend.last >= 0.95 * usage.limit and abs(trend.growth) <= 0.06 * usage.limit:
+        return [_Verdict(Cause.MEMORY_LIMIT_TOO_LOW, 56, _NEAR_LIMIT_SUMMARY)]
     return []
 
 
-def _since_it_changed(points: Points) -> Growth | None:
-    """The last run without what was before its change: who begins to leak was steady until then."""
+def _growth_since_change(points: Points) -> Growth | None:
+    """Return the growth since the series' change point, ignoring stable usage before a leak began."""
     change = changes(points)
-    found = growths([(at, value) for at, value in points if at >= change.at]) if change is not None else ()
-    return found[-1] if found else None
+    trends = growths([(at, value) for at, value in points if at >= change.at]) if change is not None else ()
+    return trends[-1] if trends else None
 
 
-_FULL = "works within a twentieth of its memory limit"
+_NEAR_LIMIT_SUMMARY = "is within 5% of its memory limit"
 
 
-def _alerted(case: Case) -> bool:
-    """Whether somebody was called for memory."""
+def _has_memory_alert(case: Case) -> bool:
+    """Return True if any alert is about memory."""
     return any(measure_of(alert.name) is Measure.MEMORY or "oom" in alert.name.lower() for alert in case.alerts)
 
 
-def _describe_limit(limit: Decimal | None) -> str:
+def _describe_limit(limit: int | None) -> str:
     return f"limit of {format_memory(limit)}" if limit is not None else "limit not known"
 
 
-def _finding(use: _Use, verdict: _Verdict, most: int) -> Finding:
-    name = use.container.name
-    changed = "resources" in use.workload.changed(name) and use.workload.recent_rollout
-    ended = ("reason", "finishedAt") if use.killed else ()
-    evidence = [citing.of_object(use.pod, f"{use.killed}.{part}") for part in ended]
-    if use.limit is not None:
-        evidence.append(citing.of_object(use.pod, f"{use.container.spec_path}.resources.limits.memory"))
-    evidence.append(citing.of_object(use.pod, f"{use.container.path}.restartCount"))
-    if use.cite is not None and use.peak is not None:
-        grown = f", {_size(verdict.shape.per_hour)}/h" if verdict.shape is not None else ""
-        evidence.append(use.cite(f"peak {_size(use.peak)}{grown} ({name}) {inline(use.points)}"))
-    marked = annotation(name, "limits.memory") if not use.workload.template_of(name) else ""
-    added = use.workload.lacks(name) or bool(marked)
+def _build_finding(usage: _MemoryUsage, verdict: _Verdict, peak: int) -> Finding:
+    name = usage.container.name
+    changed = "resources" in usage.workload.changed(name) and usage.workload.recent_rollout
+    termination_fields = ("reason", "finishedAt") if usage.killed else ()
+    evidence = [citing.of_object(usage.pod, f"{usage.killed}.{part}") for part in termination_fields]
+    if usage.limit is not None:
+        evidence.append(citing.of_object(usage.pod, f"{usage.container.spec_path}.resources.limits.memory"))
+    evidence.append(citing.of_object(usage.pod, f"{usage.container.path}.restartCount"))
+    if usage.cite is not None and usage.peak is not None:
+        growth_rate = f", {_format_mib(verdict.trend.per_hour)}/h" if verdict.trend is not None else ""
+        evidence.append(usage.cite(f"peak {_format_mib(usage.peak)}{growth_rate} ({name}) {inline(usage.points)}"))
+    limit_annotation = annotation(name, "limits.memory") if not usage.workload.template_of(name) else ""
+    injected = usage.workload.lacks(name) or bool(limit_annotation)
     facts = {
-        "memoryLimit": format_memory(use.limit) if use.limit is not None else "",
-        "suggestedMemoryLimit": "" if added else suggested_limit(use.limit, most),
-        "peakMemory": format_memory(use.peak) if use.peak is not None else "",
+        "memoryLimit": format_memory(usage.limit) if usage.limit is not None else "",
+        "suggestedMemoryLimit": "" if injected else suggested_limit(usage.limit, peak),
+        "peakMemory": format_memory(usage.peak) if usage.peak is not None else "",
     }
-    if verdict.cause is Cause.MEMORY_LEAK and verdict.shape is not None:
-        facts["growthPerHour"] = format_memory(_whole_mib(Decimal(verdict.shape.per_hour)))
-    limit = _describe_limit(use.limit)
-    parts = use.workload.changed(name) if use.workload.recent_rollout else []
+    if verdict.cause is Cause.MEMORY_LEAK and verdict.trend is not None:
+        facts["growthPerHour"] = format_memory(_round_up_to_mib(Decimal(verdict.trend.per_hour)))
+    limit = _describe_limit(usage.limit)
+    parts = usage.workload.changed(name) if usage.workload.recent_rollout else []
     tail = f"; the newest revision changed its {', '.join(parts)}" if parts else ""
-    if added:
-        tail = f"; the template of {use.workload.ref} does not have it: its limit is set where it is injected"
-        tail = tail if use.workload.lacks(name) else ""
-        how = f": annotation {marked} in the pod template" if marked else ""
-        facts["remedy"] = f"Raise the memory limit of {name} where it is injected{how}."
-        facts["avoid"] = f"a higher limit in {use.workload.ref}: its template does not have that container"
+    if injected:
+        tail = f"; it is not in the template of {usage.workload.ref}: its limit is set where it is injected"
+        tail = tail if usage.workload.lacks(name) else ""
+        hint = f": annotation {limit_annotation} in the pod template" if limit_annotation else ""
+        facts["remedy"] = f"Raise the memory limit of {name} where it is injected{hint}."
+        facts["avoid"] = f"a higher limit in {usage.workload.ref}: its template does not have that container"
     return of_workload(
         verdict.cause,
-        use.workload,
-        [use.pod],
+        usage.workload,
+        [usage.pod],
         name,
         confidence=verdict.confidence + (6 if changed and verdict.cause is Cause.MEMORY_LIMIT_TOO_LOW else 0),
-        summary=f"container {name} {verdict.words} ({limit}){tail}",
+        summary=f"container {name} {verdict.description} ({limit}){tail}",
         evidence=evidence,
         facts=facts,
     )
 
 
-_KNOWN = 84
-"""How sure it is that a limit is too low where it is known why it is so now."""
+_EXPLAINED_CONFIDENCE = 84
+"""Minimum confidence that a limit is too low when its source or the memory consumer is identified."""
 
 
-def _with_reason(case: Case, use: _Use, finding: Finding) -> Finding:
-    """With who set that limit, and what fills it."""
-    if not use.killed or use.limit is None:
+def _add_explanation(case: Case, usage: _MemoryUsage, finding: Finding) -> Finding:
+    """Add the source of the limit and the memory consumer to the finding."""
+    if not usage.killed or usage.limit is None:
         return finding
-    fills = user(case, use.workload, use.pod, use.container, use.limit)
+    consumer = user(case, usage.workload, usage.pod, usage.container, usage.limit)
     too_low = finding.cause is Cause.MEMORY_LIMIT_TOO_LOW
-    set_by = origin(case, use.workload, use.pod, use.container, "memory") if too_low else None
-    if fills is None and set_by is None:
+    set_by = origin(case, usage.workload, usage.pod, usage.container, "memory") if too_low else None
+    if consumer is None and set_by is None:
         return finding
-    facts = _facts(finding, fills, set_by)
-    words = finding.summary
+    facts = _merge_advice(finding, consumer, set_by)
+    summary = finding.summary
     if set_by is not None:
-        limit = _describe_limit(use.limit)
-        words = words.replace(limit, f"{limit}, {set_by.words}", 1)
-    if fills is not None:
-        words = f"{words}; {fills.words}"
-    cited = (*(fills.cited if fills is not None else ()), *(set_by.cited if set_by is not None else ()))
+        limit = _describe_limit(usage.limit)
+        summary = summary.replace(limit, f"{limit}, {set_by.words}", 1)
+    if consumer is not None:
+        summary = f"{summary}; {consumer.words}"
+    cited = (*(consumer.cited if consumer is not None else ()), *(set_by.cited if set_by is not None else ()))
     finding = replace(
         finding,
-        confidence=max(finding.confidence, _KNOWN) if too_low else finding.confidence,
-        summary=words,
+        confidence=max(finding.confidence, _EXPLAINED_CONFIDENCE) if too_low else finding.confidence,
+        summary=summary,
         evidence=(*finding.evidence[:2], *cited, *finding.evidence[2:]),
         facts={fact: value for fact, value in facts.items() if value},
     )
     return at_setter(finding, set_by)
 
 
-def _facts(finding: Finding, fills: User | None, set_by: Origin | None) -> dict[str, str]:
-    """What helps is what holds the reason: an autoscaler before the program, and that before a limit."""
+def _merge_advice(finding: Finding, consumer: User | None, set_by: Origin | None) -> dict[str, str]:
+    """Return the finding's facts with advice about the autoscaler, the application or the limit, in that priority."""
     facts = dict(finding.facts)
-    wanted = facts.get("suggestedMemoryLimit")
-    if wanted:
-        more = max(fills.needs if fills is not None else 0, int(set_by.before or 0) if set_by is not None else 0)
-        facts["suggestedMemoryLimit"] = format_memory(_whole_mib(max(parse_quantity(wanted), Decimal(more))))
-    for reason in (fills, set_by):
+    suggested = facts.get("suggestedMemoryLimit")
+    if suggested:
+        required = max(
+            consumer.needs if consumer is not None else 0, int(set_by.before or 0) if set_by is not None else 0
+        )
+        facts["suggestedMemoryLimit"] = format_memory(
+            _round_up_to_mib(max(parse_quantity(suggested), Decimal(required)))
+        )
+    for reason in (consumer, set_by):
         if reason is not None:
             facts |= {
                 "remedy": reason.remedy or facts.get("remedy", ""),
                 "avoid": reason.avoid or facts.get("avoid", ""),
             }
-    if (fills is not None and fills.hidden) or (set_by is not None and set_by.autoscaler is not None):
+    if (consumer is not None and consumer.hidden) or (set_by is not None and set_by.autoscaler is not None):
         facts["suggestedMemoryLimit"] = ""
     return facts
 
 
 def suggested_limit(limit: int | None, peak: int | None) -> str:
-    """Twice the limit, and at least 1.5 times the observed peak.
+    """Return twice the limit, or 1.5 times the observed peak if that is higher.
 
-    A container that was killed at its limit never showed how much it needs: the peak is cut off there.
+    The peak of an OOM-killed container is capped by its limit and understates what it needs.
     """
     wanted = max(Decimal(limit or 0) * 2, Decimal(peak or 0) * 3 / 2)
-    return format_memory(_whole_mib(wanted)) if wanted else ""
+    return format_memory(_round_up_to_mib(wanted)) if wanted else ""
 
 
-def _whole_mib(size: Decimal) -> int:
+def _round_up_to_mib(size: Decimal) -> int:
     return int((size / _MIB).to_integral_value(ROUND_CEILING)) * _MIB
 
 
-def _size(value: float) -> str:
+def _format_mib(value: float) -> str:
     return f"{math.ceil(value / _MIB)}Mi"
 
 
-def _got_over(case: Case, use: _Use) -> bool:
-    """Whether it is well again, after a kill or two."""
-    return case.recovered(use.container) and use.container.restarts < 3
+def _has_recovered(case: Case, usage: _MemoryUsage) -> bool:
+    """Return True if the container is healthy again after at most two restarts."""
+    return case.recovered(usage.container) and usage.container.restarts < 3

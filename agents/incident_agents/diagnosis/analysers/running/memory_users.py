@@ -1,4 +1,4 @@
-"""What fills the memory of a container: processes by the cores of its node, a folder in memory, a bound of its own."""
+"""Identification of what consumes a container's memory, such as workers, a tmpfs volume or an oversized heap."""
 
 from __future__ import annotations
 
@@ -23,9 +23,10 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class User:
-    """``words`` are a clause about the container. ``needs``: bytes of a limit that would hold it, where that is known.
+    """A cause of high memory usage in a container.
 
-    ``hidden``: whether a higher limit would only hide it for a while.
+    ``words`` is a summary clause. ``needs`` is a sufficient limit in bytes, if known. ``hidden`` is True if a higher
+    limit would only mask the problem.
     """
 
     words: str
@@ -37,162 +38,177 @@ class User:
 
 
 def user(case: Case, workload: Workload, pod: Object, container: pods.Container, limit: int) -> User | None:
-    """The first that is known to take more than there is, or what fills the limit first."""
+    """Return the first matching explanation of the container's memory usage, or None."""
     if workload.lacks(container.name):
         return None
     return (
-        _by_cores(case, workload, pod, container)
-        or _asked_for(workload, container)
-        or _by_open_files(case, pod, container)
-        or _blind_heap(case, pod, container, limit)
-        or _in_memory(workload, pod, container, limit)
-        or _own_bound(pod, container, limit)
-        or _unbounded(workload, pod, container)
-        or _at_start(case, pod, container)
-        or _by_system(case, workload, pod)
+        _check_workers_per_core(case, workload, pod, container)
+        or _check_raised_setting(workload, container)
+        or _check_open_files_limit(case, pod, container)
+        or _check_jvm_heap(case, pod, container, limit)
+        or _check_memory_backed_volume(workload, pod, container, limit)
+        or _check_memory_setting(pod, container, limit)
+        or _check_redis_maxmemory(workload, pod, container)
+        or _check_last_activity(case, pod, container)
+        or _check_node_os(case, workload, pod)
     )
 
 
 _STARTED = phrases("WorkerStarted")
-_FEW = 6
-"""Processes that anybody may start by default."""
-_APART = 3
-"""Lines between two processes of one start, at most."""
+_MAX_DEFAULT_WORKERS = 6
+"""Up to this many workers is a plausible fixed default."""
+_MAX_LINE_GAP = 3
+"""Maximum distance between worker log lines from the same startup."""
 
 
-def _by_cores(case: Case, workload: Workload, pod: Object, container: pods.Container) -> User | None:
-    """As many as the node has cores, once or several times, perhaps one more: what the container may use is less."""
-    started, cores = _workers(case, pod, container.name), _cores(case, pod)
-    if started is None or not cores or started[0] <= _FEW or started[0] % cores > 1 or started[0] < cores:
+def _check_workers_per_core(case: Case, workload: Workload, pod: Object, container: pods.Container) -> User | None:
+    """Detect a worker count that is a multiple of the node's cores (or one more) and ignores the CPU limit."""
+    workers, cores = _count_workers(case, pod, container.name), _node_cores(case, pod)
+    if (
+        workers is None
+        or not cores
+        or workers[0] <= _MAX_DEFAULT_WORKERS
+        or workers[0] % cores > 1
+        or workers[0] < cores
+    ):
         return None
-    allowed = fields.quantity(container.spec, "resources", "limits", "cpu")
-    if allowed is not None and allowed >= cores:
+    cpu_limit = fields.quantity(container.spec, "resources", "limits", "cpu")
+    if cpu_limit is not None and cpu_limit >= cores:
         return None
-    count, cited = started
-    elsewhere = next(
+    count, cited = workers
+    comparison = next(
         (
-            f"; on {fields.text(other, 'spec', 'nodeName')}, which has {there}, it starts {few[0]}"
+            f"; on {fields.text(other, 'spec', 'nodeName')}, which has {other_cores}, it starts {other_workers[0]}"
             for other in workload.ready
-            if (there := _cores(case, other)) and there < cores
-            if (few := _workers(case, other, container.name)) is not None and few[0] < count
+            if (other_cores := _node_cores(case, other)) and other_cores < cores
+            if (other_workers := _count_workers(case, other, container.name)) is not None and other_workers[0] < count
         ),
         "",
     )
     node = fields.text(pod, "spec", "nodeName")
     return User(
-        f"it starts {count} worker processes, by the {cores} CPU cores of node {node}{elsewhere}",
-        "Give it a fixed number of workers that fits its limit: WEB_CONCURRENCY or --workers (gunicorn, Puma, "
+        f"it starts {count} worker processes, based on the {cores} CPU cores of node {node}{comparison}",
+        "Set a fixed number of workers that fits its limit: WEB_CONCURRENCY or --workers (gunicorn, Puma, "
         "uvicorn), worker_processes (nginx), --processes (uWSGI), --concurrency (Celery).",
         cited,
-        avoid="a higher limit alone: the next larger node makes it start even more",
+        avoid="a higher limit alone: it will start more workers on a larger node",
         hidden=True,
     )
 
 
-def _workers(case: Case, pod: Object, container: str) -> tuple[int, tuple[Citation, ...]] | None:
-    """How many it starts one after another, and where it says so."""
+def _count_workers(case: Case, pod: Object, container: str) -> tuple[int, tuple[Citation, ...]] | None:
+    """Return the number of workers that the container logs at startup, with citations."""
     for log in case.logs(pod, container):
         for remark in case.listen(log).heard(_STARTED):
-            said = _STARTED.search(remark.line)
-            if said is not None and said.groupdict().get("count"):
-                return int(said["count"]), (citing.of_log(log, remark.line),)
-            at_once = 1
-            for before, place in zip(remark.places, remark.places[1:], strict=False):
-                if place - before > _APART:
+            match = _STARTED.search(remark.line)
+            if match is not None and match.groupdict().get("count"):
+                return int(match["count"]), (citing.of_log(log, remark.line),)
+            count = 1
+            for previous, index in zip(remark.places, remark.places[1:], strict=False):
+                if index - previous > _MAX_LINE_GAP:
                     break
-                at_once += 1
-            return at_once, (citing.of_log(log, log.lines[remark.places[at_once - 1]]),)
+                count += 1
+            return count, (citing.of_log(log, log.lines[remark.places[count - 1]]),)
     return None
 
 
-def _cores(case: Case, pod: Object) -> int:
+def _node_cores(case: Case, pod: Object) -> int:
     node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
     return int(fields.quantity(node, "status", "capacity", "cpu") or 0)
 
 
-def _asked_for(workload: Workload, container: pods.Container) -> User | None:
-    """The newest revision has it take more at once."""
-    more = raised_setting(workload, container.name)
-    if more is None:
+def _check_raised_setting(workload: Workload, container: pods.Container) -> User | None:
+    """Detect a batch size, concurrency or similar setting that the newest revision increased."""
+    setting = raised_setting(workload, container.name)
+    if setting is None:
         return None
     return User(
-        f"the newest revision raised {more.name} from {more.before} to {more.now}",
-        f"Set {more.name} back to {more.before}, or give it the memory that {more.now} needs.",
+        f"the newest revision raised {setting.name} from {setting.before} to {setting.now}",
+        f"Set {setting.name} back to {setting.before}, or raise the memory limit to support {setting.now}.",
         tuple(citing.of_object(obj, path) for obj, path in workload.differences(container.name)[:4]),
     )
 
 
-_ANY_NUMBER = phrases("OpenFilesUnbounded")
-_AT_ONCE = timedelta(seconds=30)
+_UNLIMITED_OPEN_FILES = phrases("OpenFilesUnbounded")
+_STARTUP_WINDOW = timedelta(seconds=30)
 
 
-def _by_open_files(case: Case, pod: Object, container: pods.Container) -> User | None:
-    """Killed at once, while its node lets it open a billion files: old programs make room for each of them."""
-    _, ended = container.termination() or ("", {})
-    started, finished = fields.moment(ended, "startedAt"), fields.moment(ended, "finishedAt")
-    if started is None or finished is None or finished - started > _AT_ONCE:
+def _check_open_files_limit(case: Case, pod: Object, container: pods.Container) -> User | None:
+    """Detect an OOM kill at startup with an unlimited nofile ulimit.
+
+    Older software allocates per possible descriptor.
+    """
+    _, terminated = container.termination() or ("", {})
+    started, finished = fields.moment(terminated, "startedAt"), fields.moment(terminated, "finishedAt")
+    if started is None or finished is None or finished - started > _STARTUP_WINDOW:
         return None
-    read = [(citing.of_note(note, line), line) for note in case.evidence.notes for line in note.lines]
-    read += [(citing.of_log(log, line), line) for log in case.logs(pod) for line in log.lines]
-    for cited, line in read:
-        if _ANY_NUMBER.match(line):
+    lines = [(citing.of_note(note, line), line) for note in case.evidence.notes for line in note.lines]
+    lines += [(citing.of_log(log, line), line) for log in case.logs(pod) for line in log.lines]
+    for cited, line in lines:
+        if _UNLIMITED_OPEN_FILES.match(line):
             return User(
-                "its node lets it open any number of files (LimitNOFILE=infinity), and old programs, as MySQL 5.7, take"
-                " memory for each that they might",
-                "Set LimitNOFILE=1048576 for containerd on the nodes, and restart that; or start it with fewer (ulimit"
-                " -n 65536), or use a newer version.",
+                "its node does not limit open files (LimitNOFILE=infinity), and older software such as MySQL 5.7 "
+                "allocates memory for every possible file descriptor",
+                "Set LimitNOFILE=1048576 for containerd on the nodes and restart containerd. Alternatively, start "
+                "the application with ulimit -n 65536, or upgrade it.",
                 (cited,),
-                avoid="a higher memory limit: it takes that as well",
+                avoid="a higher memory limit: it will be exhausted too",
                 hidden=True,
             )
     return None
 
 
-def _blind_heap(case: Case, pod: Object, container: pods.Container, limit: int) -> User | None:
-    """A JVM that does not know the control groups of its node plans with all of the node's memory."""
+def _check_jvm_heap(case: Case, pod: Object, container: pods.Container, limit: int) -> User | None:
+    """Detect a JVM that does not support the node's cgroup version and sizes its heap from the node's memory."""
     heap = heap_of(case, pod, container.name)
     if heap is None or heap[0] <= limit:
         return None
     return User(
-        f"its JVM does not see that limit and would take {format_memory(heap[0])} for its heap, a part of the node's "
+        f"its JVM does not detect that limit and sizes its heap at {format_memory(heap[0])}, based on the node's "
         "memory",
-        "Set the heap by hand (-Xmx or -XX:MaxRAM, at three quarters of the limit) until its JDK is one that knows the "
-        "control groups of this kernel: take its newest update.",
+        "Set the heap size explicitly (-Xmx or -XX:MaxRAM, 75% of the limit) until you can update to a JDK that "
+        "supports this kernel's cgroups.",
         (heap[1],),
-        avoid="a higher limit alone: the heap grows with the node, not with the limit",
+        avoid="a higher limit alone: the heap size depends on the node, not on the limit",
         hidden=True,
     )
 
 
-_PART = 4
-"""A folder that may take less than this part of the limit does not fill it."""
+_MAX_LIMIT_TO_VOLUME_RATIO = 4
+"""A volume whose sizeLimit is under a quarter of the memory limit is not treated as the cause."""
 
 
-def _in_memory(workload: Workload, pod: Object, container: pods.Container, limit: int) -> User | None:
-    """https://kubernetes.io/docs/concepts/storage/volumes/#emptydir"""
+def _check_memory_backed_volume(workload: Workload, pod: Object, container: pods.Container, limit: int) -> User | None:
+    """Detect a memory-backed emptyDir, which counts against the memory limit.
+
+    https://kubernetes.io/docs/concepts/storage/volumes/#emptydir
+    """
     mounts = {fields.text(mount, "name"): mount for mount in fields.items(container.spec, "volumeMounts")}
     for n, volume in enumerate(fields.items(pod, "spec", "volumes")):
         name = fields.text(volume, "name")
-        may_take = fields.quantity(volume, "emptyDir", "sizeLimit")
+        size_limit = fields.quantity(volume, "emptyDir", "sizeLimit")
         if name not in mounts or fields.text(volume, "emptyDir", "medium") != "Memory":
             continue
-        if may_take is not None and may_take * _PART < limit:
+        if size_limit is not None and size_limit * _MAX_LIMIT_TO_VOLUME_RATIO < limit:
             continue
-        of = f"up to {format_memory(int(may_take))} of " if may_take else ""
+        size_prefix = f"up to {format_memory(int(size_limit))} of " if size_limit else ""
         return User(
-            f"{of}emptyDir {name} ({fields.text(mounts[name], 'mountPath')}) is kept in memory (medium: Memory), which "
-            "counts against that limit and stays full when the container starts again",
+            f"{size_prefix}emptyDir {name} ({fields.text(mounts[name], 'mountPath')}) is kept in memory (medium: "
+            "Memory), which "
+            "counts against that limit and is not cleared when the container restarts",
             f"Give emptyDir {name} a sizeLimit well below the memory limit, or keep it on disk (without medium: "
             f"Memory). Only a new pod empties it: kubectl delete pod {fields.name(pod)} -n {workload.namespace}",
             (citing.of_object(pod, f"spec.volumes[{n}].emptyDir"),),
-            avoid="a restart of the container, or a higher limit alone: what is in that folder stays, and grows",
+            avoid=(
+                "restarting the container, or a higher limit alone: the volume keeps its contents and continues to grow"
+            ),
             hidden=True,
         )
     return None
 
 
 _UNITS = {"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30, "t": 1 << 40}
-_BOUNDS = re.compile(
+_MEMORY_SETTING = re.compile(
     # https://docs.oracle.com/en/java/javase/21/docs/specs/man/java.html
     r"(?P<java>-Xmx(?P<heap>\d{1,12})(?P<unit>[kmgt]?))(?![\w.])|"
     # https://nodejs.org/api/cli.html#--max-old-space-sizesize-in-mib
@@ -200,123 +216,123 @@ _BOUNDS = re.compile(
     # Redis, MySQL, PostgreSQL and the Go runtime, as options or variables.
     r"(?P<named>\b(?:maxmemory|innodb[-_]buffer[-_]pool[-_]size|shared_buffers|GOMEMLIMIT)[= ]"
     r"(?P<size>\d{1,14})(?P<of>[kmgt]?)i?b?)\b|"
-    # Of the container's limit, or of the memory of the node.
+    # A percentage of the container's limit or the node's memory.
     r"(?P<share>-XX:MaxRAMPercentage=(?P<percent>\d{1,3}))",
     re.IGNORECASE,
 )
-"""How much a program is told to take."""
+"""Options that set the size of an application's heap or cache."""
 
 
-def _own_bound(pod: Object, container: pods.Container, limit: int) -> User | None:
-    """A program that may take all of the limit, though it needs more than what is bounded so."""
-    for path, text in _told(container):
-        for found in _BOUNDS.finditer(text):
-            bound = _bound(found, limit)
-            if bound * 10 >= limit * 9:
+def _check_memory_setting(pod: Object, container: pods.Container, limit: int) -> User | None:
+    """Detect a heap or cache setting of at least 90% of the limit, which leaves no headroom for other allocations."""
+    for path, text in _list_args_and_env(container):
+        for match in _MEMORY_SETTING.finditer(text):
+            size = _parse_setting_bytes(match, limit)
+            if size * 10 >= limit * 9:
                 return User(
-                    f"{found[0]} lets it take {format_memory(bound)} for a part of what it needs, which does not fit "
-                    "below that limit",
-                    f"Let {found[0]} be three quarters of the memory limit at most, or raise the limit to a third more "
-                    f"than it: {_above(bound)}.",
+                    f"{match[0]} allows {format_memory(size)}, which leaves too little of that limit for the rest of "
+                    "the process",
+                    f"Reduce {match[0]} to at most 75% of the memory limit, or raise the limit to "
+                    f"{_format_limit_with_headroom(size)}.",
                     (citing.of_object(pod, f"{container.spec_path}.{path}"),),
-                    needs=bound * 4 // 3,
+                    needs=size * 4 // 3,
                 )
     return None
 
 
-def _bound(found: re.Match[str], limit: int) -> int:
-    if found["percent"]:
-        return limit * int(found["percent"]) // 100
-    if found["mib"]:
-        return int(found["mib"]) * _UNITS["m"]
-    unit = (found["unit"] or found["of"] or "").lower()
-    return int(found["heap"] or found["size"]) * _UNITS[unit]
+def _parse_setting_bytes(match: re.Match[str], limit: int) -> int:
+    if match["percent"]:
+        return limit * int(match["percent"]) // 100
+    if match["mib"]:
+        return int(match["mib"]) * _UNITS["m"]
+    unit = (match["unit"] or match["of"] or "").lower()
+    return int(match["heap"] or match["size"]) * _UNITS[unit]
 
 
-def _above(bound: int) -> str:
-    return format_memory(int(Decimal(bound * 4 // 3) // _UNITS["m"] + 1) * _UNITS["m"])
+def _format_limit_with_headroom(size: int) -> str:
+    return format_memory(int(Decimal(size * 4 // 3) // _UNITS["m"] + 1) * _UNITS["m"])
 
 
-def _told(container: pods.Container) -> Iterator[tuple[str, str]]:
-    """Arguments and variables, each with where it stands."""
+def _list_args_and_env(container: pods.Container) -> Iterator[tuple[str, str]]:
+    """Yield the field path and text of the container's command, arguments and environment variables."""
     for part in ("command", "args"):
-        if words := fields.words(container.spec, part):
-            yield part, " ".join(words)
+        if arguments := fields.words(container.spec, part):
+            yield part, " ".join(arguments)
     for n, variable in enumerate(fields.items(container.spec, "env")):
         if value := fields.text(variable, "value"):
             yield f"env[{n}].value", f"{fields.text(variable, 'name')}={value}"
 
 
-def _unbounded(workload: Workload, pod: Object, container: pods.Container) -> User | None:
-    """A cache that was never told when it is full. One that reads a file may have been told there."""
-    told = " ".join(text for _, text in _told(container)).lower()
+def _check_redis_maxmemory(workload: Workload, pod: Object, container: pods.Container) -> User | None:
+    """Detect Redis without maxmemory. Instances with a configuration file are skipped because it may be set there."""
+    settings = " ".join(text for _, text in _list_args_and_env(container)).lower()
     mounted = any(fields.mapping(volume, "configMap") for volume in fields.items(pod, "spec", "volumes"))
-    if stores.kind_of(workload) != "redis" or "maxmemory" in told or mounted or ".conf" in told:
+    if stores.kind_of(workload) != "redis" or "maxmemory" in settings or mounted or ".conf" in settings:
         return None
     return User(
-        "nothing bounds its data (it has no maxmemory)",
-        "Set maxmemory to three quarters of its limit; of a mere cache also maxmemory-policy allkeys-lru, so that what "
-        "is asked for least makes room.",
+        "its dataset is unbounded (it has no maxmemory)",
+        "Set maxmemory to 75% of the memory limit. If it is only a cache, also set maxmemory-policy allkeys-lru to "
+        "evict the least recently used keys.",
         (citing.of_object(pod, container.spec_path),),
-        avoid="a higher limit alone: its data grow to that as well",
+        avoid="a higher limit alone: the dataset will grow to fill it",
         hidden=True,
     )
 
 
-def _by_system(case: Case, workload: Workload, pod: Object) -> User | None:
-    """Killed on one kind of system alone, while others of the workload run on another."""
+def _check_node_os(case: Case, workload: Workload, pod: Object) -> User | None:
+    """Detect OOM kills that occur on one OS image or kernel while replicas on another are healthy."""
     others = [other for other in workload.ready if not pods.killed_for_memory(other)]
     parts = ("osImage", "kernelVersion")
-    systems = ((_system(case, pod, part), {_system(case, other, part) for other in others}) for part in parts)
-    apart = next((one for one in systems if one[0] and one[1] and not {"", one[0]} & one[1]), None)
-    if apart is None:
+    systems = ((_node_info(case, pod, part), {_node_info(case, other, part) for other in others}) for part in parts)
+    difference = next((pair for pair in systems if pair[0] and pair[1] and not {"", pair[0]} & pair[1]), None)
+    if difference is None:
         return None
-    here, elsewhere = apart
+    failing_system, healthy_systems = difference
     return User(
-        f"only on nodes with {here}, not on those with {min(elsewhere)}: a runtime that does not know their "
-        "control groups (cgroup v2) takes the memory of the node for its own, and one that reserves memory for "
-        "each file it may open (Erlang, HAProxy, MySQL) takes far more where the limit of open files is a billion",
-        "Update its runtime (Java from 8u372, 11.0.16 or 15 on, .NET 5, Node 20), or bound it: -Xmx, "
-        "--max-old-space-size. Where it ends at once, bound its open files: ulimit -n 65536, ERL_MAX_PORTS.",
+        f"only on nodes with {failing_system}, not on those with {min(healthy_systems)}: a runtime without cgroup v2 "
+        "support sizes itself from the node's memory, and one that reserves memory per file descriptor (Erlang, "
+        "HAProxy, MySQL) uses far more if the open files limit is a billion",
+        "Update the runtime (at least Java 8u372, 11.0.16 or 15, .NET 5, Node 20), or cap its heap: -Xmx, "
+        "--max-old-space-size. If it is killed at startup, limit open files: ulimit -n 65536, ERL_MAX_PORTS.",
         (citing.of_object(pod, "spec.nodeName"),),
-        avoid="a higher limit alone: it would take all of the node",
+        avoid="a higher limit alone: it would use all of the node's memory",
         hidden=True,
     )
 
 
-def _system(case: Case, pod: Object, part: str) -> str:
-    """Of a kernel its major and minor version: the rest are patches."""
+def _node_info(case: Case, pod: Object, field: str) -> str:
+    """Return a ``nodeInfo`` field of the pod's node, reducing kernel versions to major.minor."""
     node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
-    told = fields.text(node, "status", "nodeInfo", part)
-    return f"kernel {'.'.join(told.split('.')[:2])}" if part == "kernelVersion" and told else told
+    value = fields.text(node, "status", "nodeInfo", field)
+    return f"kernel {'.'.join(value.split('.')[:2])}" if field == "kernelVersion" and value else value
 
 
 _REPLAYING, _FORKED = phrases("SeriesReplayed"), phrases("SnapshotForked")
 
 
-def _at_start(case: Case, pod: Object, container: pods.Container) -> User | None:
-    """What it was about when it was killed."""
-    if (told := replaying(case, pod, container)) is not None:
+def _check_last_activity(case: Case, pod: Object, container: pods.Container) -> User | None:
+    """Detect an OOM kill during WAL replay or a snapshot, from the last log lines."""
+    if (replay_line := replaying(case, pod, container)) is not None:
         return User(
-            "it is killed while it reads its newest series back from the write-ahead log: there are more than fit",
-            "Raise the limit until it starts; then find who makes so many series (promtool tsdb analyze; topk(10, "
+            "it is killed while replaying its write-ahead log: there are too many series to fit in memory",
+            "Raise the limit until it starts; then find the high-cardinality label (promtool tsdb analyze; topk(10, "
             "count by (__name__, job) ({__name__=~'.+'}))), drop that label, and set a sampleLimit.",
-            (told,),
-            avoid="a higher limit alone: the number of series goes on growing",
+            (replay_line,),
+            avoid="a higher limit alone: the number of series will keep growing",
         )
-    last = next(case.logs(pod, container.name), None)
-    for line in reversed(last.lines[-5:] if last is not None else ()):
-        if last is not None and _FORKED.match(line):
+    log = next(case.logs(pod, container.name), None)
+    for line in reversed(log.lines[-5:] if log is not None else ()):
+        if log is not None and _FORKED.match(line):
             return User(
-                "it is killed while it saves a snapshot: what is written meanwhile is there twice",
-                "Keep its own bound (maxmemory) at about half of the container's limit, or save less often.",
-                (citing.of_log(last, line),),
+                "it is killed while saving a snapshot: pages modified during the save are duplicated (copy-on-write)",
+                "Keep maxmemory at about half of the container's limit, or save less often.",
+                (citing.of_log(log, line),),
             )
     return None
 
 
 def replaying(case: Case, pod: Object, container: pods.Container) -> Citation | None:
-    """Where it says at last that it reads back the series that it had before."""
-    last = next(case.logs(pod, container.name), None)
-    lines = last.lines[-5:] if last is not None else ()
-    return next((citing.of_log(last, line) for line in reversed(lines) if last and _REPLAYING.match(line)), None)
+    """Cite a WAL replay message among the container's last log lines, or return None."""
+    log = next(case.logs(pod, container.name), None)
+    lines = log.lines[-5:] if log is not None else ()
+    return next((citing.of_log(log, line) for line in reversed(lines) if log and _REPLAYING.match(line)), None)

@@ -1,4 +1,4 @@
-"""A StatefulSet has fewer replicas than its callers count on: they ask for its pods by name, as for a quorum."""
+"""Detection of a StatefulSet scaled below the members that its clients address by name, for example for a quorum."""
 
 from __future__ import annotations
 
@@ -12,33 +12,41 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.evidence.logs.gist import gist
 
-_SURE = 80
+_CONFIDENCE = 80
 
 
 def missing_members(case: Case) -> Iterator[Finding]:
-    """One finding for each that was scaled down lately, where a pod that is not well complains of one that went."""
-    for store in (one for one in case.workloads if one.kind == "StatefulSet"):
-        wanted = fields.integer(store.object, "spec", "replicas") or 0
-        went = case.events(store.object, "SuccessfulDelete")
-        if not wanted or not went or fields.integer(store.object, "spec", "ordinals", "start"):
+    """Yield a finding for each recently scaled-down StatefulSet if an unhealthy pod logs errors about a removed
+    member.
+    """
+    for stateful_set in (workload for workload in case.workloads if workload.kind == "StatefulSet"):
+        replicas = fields.integer(stateful_set.object, "spec", "replicas") or 0
+        deletions = case.events(stateful_set.object, "SuccessfulDelete")
+        if not replicas or not deletions or fields.integer(stateful_set.object, "spec", "ordinals", "start"):
             continue
-        member = re.compile(rf"(?<![\w.-]){re.escape(store.name)}-(\d{{1,4}})\.")
-        said = ((caller, cited) for caller, pod in case.sick for cited in quote(case, pod, at_least=COMPLAINT))
-        for caller, cited in said:
+        member = re.compile(rf"(?<![\w.-]){re.escape(stateful_set.name)}-(\d{{1,4}})\.")
+        errors = ((caller, cited) for caller, pod in case.sick for cited in quote(case, pod, at_least=COMPLAINT))
+        for caller, cited in errors:
             needed = 1 + max(map(int, member.findall(cited.value)), default=0)
-            if needed > wanted and caller.namespace == store.namespace:
-                scale = f"kubectl scale {store.short} -n {store.namespace} --replicas={needed}"
+            if needed > replicas and caller.namespace == stateful_set.namespace:
+                scale = f"kubectl scale {stateful_set.short} -n {stateful_set.namespace} --replicas={needed}"
                 yield of_object(
                     Cause.DEPENDENCY_DOWN,
-                    store.object,
-                    confidence=_SURE,
-                    summary=f"{store.ref} was scaled down to {wanted}, and {caller.short} counts on {needed} pods of "
-                    f"it: {gist(cited.value, 200)}",
-                    evidence=[cited, citing.of_object(store.object, "spec.replicas"), citing.of_event(went[0])],
+                    stateful_set.object,
+                    confidence=_CONFIDENCE,
+                    summary=(
+                        f"{stateful_set.ref} was scaled down to {replicas}, but {caller.short} expects {needed} "
+                        f"members: {gist(cited.value, 200)}"
+                    ),
+                    evidence=[
+                        cited,
+                        citing.of_object(stateful_set.object, "spec.replicas"),
+                        citing.of_event(deletions[0]),
+                    ],
                     facts={
-                        "dependency": store.name,
+                        "dependency": stateful_set.name,
                         "dependent": caller.short,
-                        "remedy": f"Unless it was meant to shrink, scale it back: {scale}",
+                        "remedy": f"If this was not intended, scale it back up: {scale}",
                     },
                     about=[caller, *case.sick_of(caller)],
                 )

@@ -1,4 +1,4 @@
-"""Pods of one revision that run different builds: their image's tag was given to another one in between."""
+"""Detection of pods of one revision that run different builds because the image tag was overwritten."""
 
 from __future__ import annotations
 
@@ -13,71 +13,82 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 from incident_commander.ports import Object
 
-_FAILS, _FELT, _MOVED, _UNFELT = 94, 68, 62, 40
-"""Only those of one build are not well; its callers or it suffer; its tag is one that is moved; nobody does."""
-_MOST = 3
-"""Beyond that each pod was given an identity of its own by whoever recorded it."""
+_FAILING_BUILD_CONFIDENCE, _IMPACT_CONFIDENCE, _MUTABLE_TAG_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 94, 68, 62, 40
+"""Confidence if only one build is unhealthy, the workload or its callers are affected, the tag is mutable, or none."""
+_MAX_BUILDS = 3
+"""More distinct image IDs than this are an artefact of how the evidence was recorded."""
 
 
 _FIXED = re.compile(r":[^/]*(?:\d+\.\d+\.\d+|20\d{2}[-.]?\d{2}[-.]?\d{2}|\b[0-9a-f]{7,40}\b)[^/]*$|@sha256:")
-"""Versions, dates and commits, which nobody moves, and digests: where those differ, registries count otherwise."""
+"""Versions, dates, commits and digests. Differing image IDs for these usually come from registry differences."""
 
 
 def mixed_builds(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and container; nobody need notice."""
+    """Yield a finding for each Deployment container that runs several builds, even without visible impact."""
     for workload in case.workloads:
-        newest = {fields.strings(pod, "metadata", "labels").get("pod-template-hash") for pod in workload.living}
-        if workload.kind == "Deployment" and len(newest) == 1:
-            yield from _mixed(case, workload)
+        template_hashes = {
+            fields.strings(pod, "metadata", "labels").get("pod-template-hash") for pod in workload.living
+        }
+        if workload.kind == "Deployment" and len(template_hashes) == 1:
+            yield from _check_workload(case, workload)
 
 
-def _mixed(case: Case, workload: Workload) -> Iterator[Finding]:
-    running = [(pod, one) for pod in workload.living for one in pods.containers(pod) if not one.init]
-    for name, same in grouped(running, lambda pair: pair[1].name).items():
-        builds = grouped(same, lambda pair: _build(pair[1].status))
+def _check_workload(case: Case, workload: Workload) -> Iterator[Finding]:
+    running = [(pod, container) for pod in workload.living for container in pods.containers(pod) if not container.init]
+    for name, instances in grouped(running, lambda pair: pair[1].name).items():
+        builds = grouped(instances, lambda pair: _image_digest(pair[1].status))
         builds.pop("", None)
-        if not 1 < len(builds) <= _MOST:
+        if not 1 < len(builds) <= _MAX_BUILDS:
             continue
-        few = min(builds.values(), key=len)
-        image = fields.text(few[0][1].spec, "image")
-        sick = {build for build, pairs in builds.items() if any(case.unwell(pod) for pod, _ in pairs)}
-        fails = len(sick) == 1 and any(
-            pod in workload.ready for b, pairs in builds.items() if b not in sick for pod, _ in pairs
+        minority = min(builds.values(), key=len)
+        image = fields.text(minority[0][1].spec, "image")
+        unhealthy = {build for build, pairs in builds.items() if any(case.unwell(pod) for pod, _ in pairs)}
+        one_build_fails = len(unhealthy) == 1 and any(
+            pod in workload.ready for b, pairs in builds.items() if b not in unhealthy for pod, _ in pairs
         )
-        # That even a version was built twice shows where several pods have one build, and fare alike.
+        # A version tag is considered overwritten only if pods share builds and their health follows the build.
         if _FIXED.search(image) and not (
-            fails and len(builds) < len(same) and "@" not in image and _alike(case, builds)
+            one_build_fails
+            and len(builds) < len(instances)
+            and "@" not in image
+            and _is_health_uniform_per_build(case, builds)
         ):
             continue
-        moves = re.search(r"\d", image.rpartition("/")[2].partition(":")[2]) is None  # latest, main, production
+        mutable = re.search(r"\d", image.rpartition("/")[2].partition(":")[2]) is None  # latest, main, production
         yield of_workload(
             Cause.APPLICATION_ERROR,
             workload,
-            confidence=_FAILS if fails else _FELT if felt(case, workload) else _MOVED if moves else _UNFELT,
+            confidence=_FAILING_BUILD_CONFIDENCE
+            if one_build_fails
+            else _IMPACT_CONFIDENCE
+            if felt(case, workload)
+            else _MUTABLE_TAG_CONFIDENCE
+            if mutable
+            else _NO_IMPACT_CONFIDENCE,
             summary=(
                 f"pods of {workload.ref} run {len(builds)} different builds of the same tag {image}: it was moved "
-                f"to another image before {fields.name(few[0][0])} started"
+                f"to another image before {fields.name(minority[0][0])} started"
             ),
-            evidence=[citing.of_object(pairs[0][0], _path(pairs[0][0], name)) for pairs in builds.values()],
+            evidence=[citing.of_object(pairs[0][0], _image_id_path(pairs[0][0], name)) for pairs in builds.values()],
             facts={
                 "remedy": (
-                    "Name the build that works by a tag that is never moved, or by its digest, in "
-                    f"{workload.short}: all pods then run the same."
+                    f"Pin the working build in {workload.short} by its digest or an immutable tag, so that all pods "
+                    "run the same image."
                 )
             },
         )
 
 
-def _alike(case: Case, builds: Mapping[str, Sequence[tuple[Object, pods.Container]]]) -> bool:
+def _is_health_uniform_per_build(case: Case, builds: Mapping[str, Sequence[tuple[Object, pods.Container]]]) -> bool:
     return all(len({case.unwell(pod) for pod, _ in pairs}) == 1 for pairs in builds.values())
 
 
-def _build(status: Object) -> str:
-    """Its digest, whatever the registry is called."""
+def _image_digest(status: Object) -> str:
+    """Return the image digest without the registry and repository."""
     return fields.text(status, "imageID").rpartition("@")[2].rpartition("/")[2]
 
 
-def _path(pod: Object, container: str) -> str:
+def _image_id_path(pod: Object, container: str) -> str:
     statuses = fields.items(pod, "status", "containerStatuses")
-    at = next(n for n, one in enumerate(statuses) if fields.text(one, "name") == container)
-    return f"status.containerStatuses[{at}].imageID"
+    index = next(n for n, status in enumerate(statuses) if fields.text(status, "name") == container)
+    return f"status.containerStatuses[{index}].imageID"

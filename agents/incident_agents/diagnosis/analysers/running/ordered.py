@@ -1,4 +1,4 @@
-"""A StatefulSet with ordered management waits for one pod, and that pod for what comes after it."""
+"""Detection of deadlocks in StatefulSets with OrderedReady pod management."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.logs.transcript import LATELY
 from incident_commander.ports import Object
 
-_PATIENCE, _AT_ONCE = timedelta(minutes=2), timedelta(seconds=10)
-"""So long a pod may take to get ready; of one that cannot even start the controller would have made another by now."""
-_JOINS = timedelta(minutes=5)
-"""Members that are there find each other in less."""
-_HASH = "controller-revision-hash"
-_ABOUT = ("quorum", "elect", "discover", "peers", "members", "nodes", "mnesia", "primary", "leader")
-"""One of them stands in each line that asks for others, in lower case."""
-_ALONE = re.compile(
+_READY_TIMEOUT, _REPLACEMENT_TIMEOUT = timedelta(minutes=2), timedelta(seconds=10)
+"""Time allowed for a pod to become ready, and for the controller to replace a pod that cannot start."""
+_JOIN_TIMEOUT = timedelta(minutes=5)
+"""Running members normally discover each other within this time."""
+_REVISION_LABEL = "controller-revision-hash"
+_QUORUM_KEYWORDS = ("quorum", "elect", "discover", "peers", "members", "nodes", "mnesia", "primary", "leader")
+"""Lower-case keywords that preselect log lines about missing peers."""
+_WAITING_FOR_PEERS = re.compile(
     r"election requires at least|not discovered|(master|leader|cluster-manager) not|no (known )?(leader|master|quorum)|"
     r"(have|without|lost|no|not|reach) .{0,12}quorum|waiting for .{0,40}(quorum|members|peers|nodes|mnesia|leader)|"
     r"not enough (nodes|members|peers)|non-primary",
@@ -31,87 +31,105 @@ _ALONE = re.compile(
 
 
 def waiting(case: Case, workload: Workload) -> Iterator[Finding]:
-    """At most one finding for a StatefulSet."""
+    """Yield at most one finding for a StatefulSet that is blocked on an unready pod."""
     if fields.text(workload.object, "spec", "podManagementPolicy") in ("", "OrderedReady"):
-        found = [*_for_old(case, workload), *_for_others(case, workload)]
-        yield from found[:1]
+        findings = [*_check_outdated_pod(case, workload), *_check_quorum_deadlock(case, workload)]
+        yield from findings[:1]
 
 
-def _for_others(case: Case, workload: Workload) -> Iterator[Finding]:
-    """Its program is ready once most members are there, and those are made once it is ready."""
+def _check_quorum_deadlock(case: Case, workload: Workload) -> Iterator[Finding]:
+    """Yield a finding if a pod needs a quorum to become ready, but its peers are only created once it is ready."""
     spec, living = workload.object, workload.living
-    wanted = fields.integer(spec, "spec", "replicas") or 1
-    if not living or 2 * len(living) > wanted or any(pods.ready(pod) for pod in living):
+    replicas = fields.integer(spec, "spec", "replicas") or 1
+    if not living or 2 * len(living) > replicas or any(pods.ready(pod) for pod in living):
         return
     pod = living[-1]
-    made = fields.created(pod)
-    if made is None or case.now - made < _JOINS:
+    created_at = fields.created(pod)
+    if created_at is None or case.now - created_at < _JOIN_TIMEOUT:
         return
-    for listened in map(case.listen, case.logs(pod)):
-        for remark in listened.holding(_ABOUT):
-            if _ALONE.search(remark.line) and listened.recency(remark.last) >= LATELY:
-                yield _mutual(workload, pod, wanted, citing.of_log(listened.log, remark.line))
+    for parsed_log in map(case.listen, case.logs(pod)):
+        for remark in parsed_log.holding(_QUORUM_KEYWORDS):
+            if _WAITING_FOR_PEERS.search(remark.line) and parsed_log.recency(remark.last) >= LATELY:
+                yield _build_deadlock_finding(workload, pod, replicas, citing.of_log(parsed_log.log, remark.line))
                 return
 
 
-def _mutual(workload: Workload, pod: Object, wanted: int, said: Citation) -> Finding:
-    """https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#parallel-pod-management"""
-    name, place = workload.name, workload.namespace
+def _build_deadlock_finding(workload: Workload, pod: Object, replicas: int, log_line: Citation) -> Finding:
+    """Build a finding that recommends parallel pod management.
+
+    https://kubernetes.io/docs/concepts/workloads/controllers/statefulset/#parallel-pod-management
+    """
+    name, namespace = workload.name, workload.namespace
     return of_workload(
         Cause.ROLLOUT_STUCK,
         workload,
         [pod],
         confidence=84,
-        summary=f"pod {fields.name(pod)} waits for the other members of its cluster, and ordered management makes them "
-        f"only once it is ready: {len(workload.living)} of {wanted} are there",
+        summary=(
+            f"pod {fields.name(pod)} waits for the other members of its cluster, but OrderedReady pod management "
+            f"creates them only after it is ready: {len(workload.living)} of {replicas} exist"
+        ),
         evidence=[
-            said,
+            log_line,
             citing.of_object(workload.object, "spec.podManagementPolicy"),
             citing.of_object(workload.object, "status.replicas"),
         ],
         facts={
             "reason": "WaitsForOthers",
-            "remedy": "Let all start together: delete the StatefulSet alone, and make it again with "
-            f"podManagementPolicy: Parallel: kubectl delete statefulset {name} -n {place} --cascade=orphan",
-            "avoid": "deleting its claims: all members still have their data",
+            "remedy": (
+                "Delete only the StatefulSet, keeping its pods, and recreate it with podManagementPolicy: Parallel: "
+                f"kubectl delete statefulset {name} -n {namespace} --cascade=orphan"
+            ),
+            "avoid": "deleting its claims: they still hold the members' data",
         },
     )
 
 
-def _for_old(case: Case, workload: Workload) -> Iterator[Finding]:
-    """A pod that never gets ready is not replaced, though its revision was taken back."""
+def _check_outdated_pod(case: Case, workload: Workload) -> Iterator[Finding]:
+    """Yield a finding if an unready pod of a superseded revision blocks the rollout instead of being replaced."""
     spec = workload.object
     observed = fields.integer(spec, "status", "observedGeneration") == fields.integer(spec, "metadata", "generation")
     strategy = fields.text(spec, "spec", "updateStrategy", "type") or "RollingUpdate"
-    wanted = fields.text(spec, "status", "updateRevision")
-    for pod in workload.pods if strategy == "RollingUpdate" and wanted and observed else ():
+    update_revision = fields.text(spec, "status", "updateRevision")
+    for pod in workload.pods if strategy == "RollingUpdate" and update_revision and observed else ():
         labels = fields.strings(pod, "metadata", "labels")
-        made = fields.created(pod)
-        if pods.ready(pod) or pods.terminating(pod) or labels.get(_HASH, wanted) == wanted or _kept(spec, pod):
+        created_at = fields.created(pod)
+        if (
+            pods.ready(pod)
+            or pods.terminating(pod)
+            or labels.get(_REVISION_LABEL, update_revision) == update_revision
+            or _is_below_partition(spec, pod)
+        ):
             continue
-        troubles = pods.troubles(pod)
-        starts = all(trouble.reason == "NotReady" for trouble in troubles)
-        if troubles and made is not None and case.now - made >= (_PATIENCE if starts else _AT_ONCE):
-            yield _old(workload, pod, labels[_HASH], wanted)
+        problems = pods.troubles(pod)
+        only_unready = all(problem.reason == "NotReady" for problem in problems)
+        if (
+            problems
+            and created_at is not None
+            and case.now - created_at >= (_READY_TIMEOUT if only_unready else _REPLACEMENT_TIMEOUT)
+        ):
+            yield _build_outdated_pod_finding(workload, pod, labels[_REVISION_LABEL], update_revision)
             return
 
 
-def _kept(spec: Object, pod: Object) -> bool:
-    """Whether a partition keeps the pod at its revision on purpose."""
+def _is_below_partition(spec: Object, pod: Object) -> bool:
+    """Return True if the rolling update partition intentionally keeps the pod at its revision."""
     partition = fields.integer(spec, "spec", "updateStrategy", "rollingUpdate", "partition") or 0
     ordinal = fields.name(pod).rpartition("-")[2]
     return ordinal.isdigit() and int(ordinal) < partition
 
 
-def _old(workload: Workload, pod: Object, revision: str, wanted: str) -> Finding:
+def _build_outdated_pod_finding(workload: Workload, pod: Object, revision: str, update_revision: str) -> Finding:
     name = fields.name(pod)
     return of_workload(
         Cause.ROLLOUT_STUCK,
         workload,
         [pod],
         confidence=90,
-        summary=f"pod {name} is still of revision {revision} and does not get ready; {wanted} is wanted, but ordered "
-        f"management waits for {name}: it goes on when that pod is deleted",
+        summary=(
+            f"pod {name} is still on revision {revision} and is not becoming ready; OrderedReady pod management "
+            f"blocks the update to {update_revision}: it continues once {name} is deleted"
+        ),
         evidence=[
             citing.of_object(workload.object, "status.updateRevision"),
             citing.of_object(pod, "metadata.labels"),
@@ -119,8 +137,10 @@ def _old(workload: Workload, pod: Object, revision: str, wanted: str) -> Finding
         ],
         facts={
             "reason": "PodOfOldRevision",
-            "remedy": f"Delete pod {name}, and its controller makes it anew of the revision that is wanted: kubectl "
-            f"delete pod {name} -n {workload.namespace}",
-            "avoid": "deleting its claim: what it has stored is kept for the new pod",
+            "remedy": (
+                f"Delete pod {name} so that the controller recreates it with the current revision: kubectl delete "
+                f"pod {name} -n {workload.namespace}"
+            ),
+            "avoid": "deleting its claim: the new pod reuses the data",
         },
     )

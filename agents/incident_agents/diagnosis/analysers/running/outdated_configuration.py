@@ -1,6 +1,6 @@
-"""A ConfigMap was changed, and the pods that read it go on with what stood there when they started.
+"""Detection of pods that still run with the old contents of a changed ConfigMap.
 
-Environments and files mounted with ``subPath`` are never updated:
+Environment variables and files mounted with ``subPath`` are never updated:
 https://kubernetes.io/docs/concepts/configuration/configmap/#mounted-configmaps-are-updated-automatically
 """
 
@@ -25,40 +25,53 @@ from incident_commander.evidence.logs.levels import level_of
 from incident_commander.evidence.logs.transcript import NOW
 from incident_commander.ports import Object
 
-_OLD_ADDRESS, _FELT = 84, 56
-"""It complains of a host that its configuration does not name any more; somebody suffers, and this may be why."""
+_STALE_HOST_CONFIDENCE, _IMPACT_CONFIDENCE = 84, 56
+"""Confidence if the workload logs errors about a host that is no longer configured, or is merely affected."""
 
 
 def outdated_configuration(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose trouble its configuration of today would not have."""
+    """Yield a finding for each affected workload that has not loaded its current configuration."""
     for workload in case.workloads:
         kind, _, name = outdated(workload).partition("/")
         source = case.find(kinds.CONFIG_MAP, workload.namespace, name) if kind == kinds.CONFIG_MAP.kind else None
-        source = source or next((one for one in _read_once(case, workload) if _former_host(case, workload, one)), None)
-        suffering = felt(case, workload) if source is not None else ()
-        if source is None or not suffering:
+        source = source or next(
+            (
+                config_map
+                for config_map in _find_subpath_config_maps(case, workload)
+                if _find_stale_host(case, workload, config_map)
+            ),
+            None,
+        )
+        affected = felt(case, workload) if source is not None else ()
+        if source is None or not affected:
             continue
-        former = _former_host(case, workload, source)
-        if former is None and (workload not in suffering or not workload.ready):
+        stale_host = _find_stale_host(case, workload, source)
+        if stale_host is None and (workload not in affected or not workload.ready):
             continue
-        yield _finding(case, workload, source, suffering, former)
+        yield _build_finding(case, workload, source, affected, stale_host)
 
 
-def _finding(
-    case: Case, workload: Workload, source: Object, suffering: tuple[Workload, ...], former: tuple[str, Log, str] | None
+def _build_finding(
+    case: Case,
+    workload: Workload,
+    source: Object,
+    affected: tuple[Workload, ...],
+    stale_host: tuple[str, Log, str] | None,
 ) -> Finding:
     name = fields.name(source)
     edit = last_edit(source)
-    still = f", and still asks {former[0]}, which does not stand there any more" if former is not None else ""
+    detail = f" and still call {stale_host[0]}, which is no longer configured" if stale_host is not None else ""
     return of_workload(
         Cause.CONFIGURATION_CHANGED,
         workload,
         workload.living,
-        confidence=_OLD_ADDRESS if former is not None else _FELT,
-        summary=f"ConfigMap {name} was changed after the pods of {workload.ref} had read it: they run with the old "
-        f"one{still}",
+        confidence=_STALE_HOST_CONFIDENCE if stale_host is not None else _IMPACT_CONFIDENCE,
+        summary=(
+            f"ConfigMap {name} was changed after the pods of {workload.ref} had read it: they run with the old "
+            f"configuration{detail}"
+        ),
         evidence=(
-            *([citing.of_log(former[1], former[2])] if former is not None else []),
+            *([citing.of_log(stale_host[1], stale_host[2])] if stale_host is not None else []),
             *([citing.of_object(source, edit.path)] if edit is not None else []),
             *(
                 citing.of_object(workload.living[0], f"{container.path}.state.running.startedAt")
@@ -68,16 +81,16 @@ def _finding(
         facts={
             "changedConfigMap": name,
             "configReadAtStart": "true",
-            "remedy": f"Restart it, so that it reads ConfigMap {name} again: kubectl rollout restart "
+            "remedy": f"Restart the workload to reload ConfigMap {name}: kubectl rollout restart "
             f"{workload.kind.lower()}/{workload.name} -n {workload.namespace}",
-            "avoid": "taking the change back: it has not come into effect yet",
+            "avoid": "reverting the change: it has not taken effect yet",
         },
-        about=suffering,
+        about=affected,
     )
 
 
-def _read_once(case: Case, workload: Workload) -> Iterator[Object]:
-    """ConfigMaps of which nobody knows when they were changed, and whose files are never updated."""
+def _find_subpath_config_maps(case: Case, workload: Workload) -> Iterator[Object]:
+    """Yield the ConfigMaps that are mounted with ``subPath`` and have no recorded modification time."""
     for pod in workload.ready[:1]:
         volumes = {
             fields.text(v, "name"): fields.text(v, "configMap", "name") for v in fields.items(pod, "spec", "volumes")
@@ -90,33 +103,34 @@ def _read_once(case: Case, workload: Workload) -> Iterator[Object]:
                     yield source
 
 
-def _former_host(case: Case, workload: Workload, source: Object) -> tuple[str, Log, str] | None:
-    """A host that it complains of until now, and that its ConfigMap does not name, though it names others."""
+def _find_stale_host(case: Case, workload: Workload, source: Object) -> tuple[str, Log, str] | None:
+    """Return a host from current error logs that the ConfigMap does not contain, although it lists other hosts."""
     text = " ".join(fields.strings(source, "data").values()).lower()
-    present = {address.host for line in text.split() for address in hosts(line)}
-    if not present:
+    configured = {address.host for line in text.split() for address in hosts(line)}
+    if not configured:
         return None
-    for listened in case.listen_to(workload):
-        for remark in reversed(listened.remarks):
-            if listened.recency(remark.last) < NOW or level_of(remark.line.encode("utf-8", "replace")) < Level.WARN:
+    for parsed_log in case.listen_to(workload):
+        for remark in reversed(parsed_log.remarks):
+            if parsed_log.recency(remark.last) < NOW or level_of(remark.line.encode("utf-8", "replace")) < Level.WARN:
                 continue
             for address in hosts(remark.line):
                 if address.host not in text and (
-                    _gone(case, workload, address) or any(_akin(address.host, one) for one in present)
+                    _is_missing_service(case, workload, address)
+                    or any(_is_same_domain_or_network(address.host, host) for host in configured)
                 ):
-                    return address.host, listened.log, remark.line
+                    return address.host, parsed_log.log, remark.line
     return None
 
 
-def _gone(case: Case, workload: Workload, address: Address) -> bool:
-    """Whether it is that of a Service that does not exist, and does not stand in the pods themselves."""
+def _is_missing_service(case: Case, workload: Workload, address: Address) -> bool:
+    """Return True if the address names a Service that does not exist and does not appear in the pod spec."""
     if "." in address.host or not address.port or address.host in str(fields.mapping(workload.living[0], "spec")):
         return False
     return lacks(case.evidence, kinds.SERVICE, workload.namespace, address.host)
 
 
-def _akin(former: str, present: str) -> bool:
-    """Names of one domain, and IPs of one network."""
+def _is_same_domain_or_network(former: str, present: str) -> bool:
+    """Return True for two host names in the same domain or two IPs in the same /16 network."""
     if is_ip(former):
         return is_ip(present) and former.split(".")[:2] == present.split(".")[:2]
     domain = former.split(".", 1)[-1]

@@ -1,4 +1,4 @@
-"""A probe that fails elsewhere than where it asks: the kubelet follows redirects within the pod, to HTTPS too.
+"""Detection of probes that fail after a redirect. The kubelet follows same-host redirects, including to HTTPS.
 
 https://github.com/kubernetes/kubernetes/issues/136698
 """
@@ -14,32 +14,37 @@ from incident_commander.evidence import fields
 TO_HTTPS = "is redirected to HTTPS"
 REDIRECTED = "is redirected"
 
-_TRIED = re.compile(r'\bGet "?(?P<scheme>https?)://(?:\[[^\]]{1,60}\]|[^/:\s"]{1,253})(?::(?P<port>\d{1,5}))?')
-_CIRCLE = re.compile(r"(?:stopped|failed) after \d+ redirects")
-_REFUSED = re.compile(r"statuscode: (?P<code>4\d\d)")
+_REQUEST_URL = re.compile(r'\bGet "?(?P<scheme>https?)://(?:\[[^\]]{1,60}\]|[^/:\s"]{1,253})(?::(?P<port>\d{1,5}))?')
+_REDIRECT_LOOP = re.compile(r"(?:stopped|failed) after \d+ redirects")
+_CLIENT_ERROR = re.compile(r"statuscode: (?P<code>4\d\d)")
 
 
 def redirected(case: Case, failing: Failing) -> str:
-    """Where to, in words that go on after the probe's name; empty where it is not."""
-    asks = fields.mapping(failing.spec, "httpGet")
-    if not asks:
+    """Return a summary clause describing the probe's redirect, or an empty string if there is none."""
+    http_get = fields.mapping(failing.spec, "httpGet")
+    if not http_get:
         return ""
-    if _CIRCLE.search(failing.why):
-        return f"{REDIRECTED} in a circle"
-    if (tried := _TRIED.search(failing.why)) is not None:
-        if tried["scheme"] == "https" and fields.text(asks, "scheme").upper() != "HTTPS":
-            return f"asks by plain HTTP and {TO_HTTPS}, which the kubelet follows in vain"
-        # The kubelet always writes the port that it was given.
-        usual, own = 443 if tried["scheme"] == "https" else 80, number_of(failing.container.spec, asks.get("port"))
-        if not tried["port"] and own not in (None, usual):
-            return f"asks port {own} and {REDIRECTED} to port {usual}, which the kubelet follows in vain"
-    if (refused := _REFUSED.search(failing.why)) is not None and _sent_on(case, failing, fields.text(asks, "path")):
-        return f"{REDIRECTED} to a page that answers {refused['code']}"
+    if _REDIRECT_LOOP.search(failing.why):
+        return f"{REDIRECTED} in a loop"
+    if (url := _REQUEST_URL.search(failing.why)) is not None:
+        if url["scheme"] == "https" and fields.text(http_get, "scheme").upper() != "HTTPS":
+            return f"uses plain HTTP and {TO_HTTPS}, where the request fails"
+        # The kubelet's own URL always includes the port, so a URL without one came from a redirect.
+        default_port, probed_port = (
+            443 if url["scheme"] == "https" else 80,
+            number_of(failing.container.spec, http_get.get("port")),
+        )
+        if not url["port"] and probed_port not in (None, default_port):
+            return f"checks port {probed_port} and {REDIRECTED} to port {default_port}, where the request fails"
+    if (status := _CLIENT_ERROR.search(failing.why)) is not None and _has_logged_redirect(
+        case, failing, fields.text(http_get, "path")
+    ):
+        return f"{REDIRECTED} to a page that returns {status['code']}"
     return ""
 
 
-def _sent_on(case: Case, failing: Failing, path: str) -> bool:
-    """Whether the container's log has the probe's request with a redirect for an answer."""
-    answered = re.compile(rf'GET {re.escape(path or "/")} HTTP/[\d.]+"? 30[12378]\b')
+def _has_logged_redirect(case: Case, failing: Failing, path: str) -> bool:
+    """Return True if the container's access log shows a redirect response for the probe's path."""
+    redirect = re.compile(rf'GET {re.escape(path or "/")} HTTP/[\d.]+"? 30[12378]\b')
     logs = case.logs(failing.pod, failing.container.name)
-    return any(answered.search(line) for log in logs for line in log.lines[-50:])
+    return any(redirect.search(line) for log in logs for line in log.lines[-50:])

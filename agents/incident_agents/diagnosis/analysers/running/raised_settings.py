@@ -1,4 +1,4 @@
-"""A setting by which the newest revision has a program do more at once than before: batches, pools, workers, caches."""
+"""Detection of batch, pool, worker or cache sizes that the newest revision increased."""
 
 from __future__ import annotations
 
@@ -10,45 +10,47 @@ from typing import Any
 from incident_agents.diagnosis.workload import Workload
 from incident_commander.evidence import fields
 
-_AT_ONCE = re.compile(
+_SIZE_SETTING_NAME = re.compile(
     r"size|batch|worker|thread|concurren|parallel|pool|cache|buffer|prefetch|fetch|queue|inflight|in[_-]flight|shards"
     r"|heap|mem|max|limit|replicas|jobs|process",
     re.IGNORECASE,
 )
 _NUMBER = re.compile(r"(?P<amount>\d{1,12})(?P<unit>[a-zA-Z]{0,3})")
 _OPTION = re.compile(r"(?P<name>--?[A-Za-z][\w.-]{1,60})(?:[= ](?P<value>\d{1,12}[a-zA-Z]{0,3}))(?!\S)")
-_MUCH = 1.5
+_MIN_INCREASE_FACTOR = 1.5
 
 
 @dataclass(frozen=True, slots=True)
 class Raised:
-    """A variable or an option, with its values."""
+    """An environment variable or option with its previous and current value."""
 
     name: str
     before: str
     now: str
 
 
-def raised_setting(workload: Workload, container: str, names: re.Pattern[str] = _AT_ONCE) -> Raised | None:
-    """The one that was raised most; None where the newest revision is not new, or raised none by much."""
+def raised_setting(workload: Workload, container: str, names: re.Pattern[str] = _SIZE_SETTING_NAME) -> Raised | None:
+    """Return the setting that a recent rollout increased most, or None if none increased substantially."""
     if not workload.recent_rollout:
         return None
-    old, new = _settings(workload.previous_container(container)), _settings(workload.template_of(container))
-    found = [
-        (times, Raised(name, old[name], value))
+    old, new = _read_settings(workload.previous_container(container)), _read_settings(workload.template_of(container))
+    increases = [
+        (factor, Raised(name, old[name], value))
         for name, value in new.items()
-        if name in old and names.search(name) and (times := _times(old[name], value)) >= _MUCH
+        if name in old and names.search(name) and (factor := _increase_factor(old[name], value)) >= _MIN_INCREASE_FACTOR
     ]
-    return max(found, key=lambda pair: (pair[0], "max" in pair[1].name.lower()))[1] if found else None
+    return max(increases, key=lambda pair: (pair[0], "max" in pair[1].name.lower()))[1] if increases else None
 
 
-def _settings(spec: Mapping[str, Any]) -> dict[str, str]:
-    found = {fields.text(variable, "name"): fields.text(variable, "value") for variable in fields.items(spec, "env")}
+def _read_settings(spec: Mapping[str, Any]) -> dict[str, str]:
+    variables = {
+        fields.text(variable, "name"): fields.text(variable, "value") for variable in fields.items(spec, "env")
+    }
     text = " ".join((*fields.words(spec, "command"), *fields.words(spec, "args")))
-    return found | {option["name"]: option["value"] for option in _OPTION.finditer(text)}
+    return variables | {option["name"]: option["value"] for option in _OPTION.finditer(text)}
 
 
-def _times(before: str, now: str) -> float:
+def _increase_factor(before: str, now: str) -> float:
     old, new = _NUMBER.fullmatch(before), _NUMBER.fullmatch(now)
     if old is None or new is None or old["unit"] != new["unit"] or not int(old["amount"]):
         return 0.0

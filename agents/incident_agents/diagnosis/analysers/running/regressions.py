@@ -1,4 +1,4 @@
-"""The newest revision runs, and answers with errors or late: since it came the figures of its requests are others."""
+"""The newest revision is ready, but its error rate or latency rose with the rollout."""
 
 from __future__ import annotations
 
@@ -37,42 +37,42 @@ QUESTION = Question(
     needs=Needs(measures=(Measure.ERRORS,)),
 )
 
-_SOON = timedelta(minutes=15)
-"""Within this after a rollout errors that it brings begin, and alerts about them fire."""
-_LAST = timedelta(minutes=2)
-_LEAST = 3
-"""Values on either side of the rollout."""
-_MEASURED, _ALERTED, _TOLD, _PASSED_ON = 68, 54, 52, 42
-_MORE, _TIMES = 0.1, 5.0
-"""Errors: the share of requests that fail is so much higher than before, and so many times as high."""
-_LATER, _MUCH_LATER = 100.0, 3.0
-"""Latency: so many milliseconds, and so many times as long, is reason enough to roll back."""
-_SLOWER, _MILLISECONDS = 1.8, 20.0
-_APART = 90.0
-"""Seconds: pods need some to start, and rates some to follow."""
-_COINCIDES = 80
-_NOTICED = 48
-"""Why it is slower: nobody rolls back for some milliseconds."""
+_MAX_ONSET_DELAY = timedelta(minutes=15)
+"""Errors and alerts must begin within this time after a rollout to be attributed to it."""
+_RECENT_WINDOW = timedelta(minutes=2)
+_MIN_SAMPLES = 3
+"""Samples required both before and after the rollout."""
+_MEASURED_CONFIDENCE, _ALERT_CONFIDENCE, _LOG_CONFIDENCE, _PROPAGATED_CONFIDENCE = 68, 54, 52, 42
+_MIN_ERROR_RATIO_INCREASE, _MIN_ERROR_FACTOR = 0.1, 5.0
+"""The error ratio must rise by both this amount and this factor."""
+_ROLLBACK_INCREASE_MS, _ROLLBACK_SLOWDOWN_FACTOR = 100.0, 3.0
+"""A latency increase of both this amount and this factor justifies a rollback."""
+_MIN_SLOWDOWN_FACTOR, _MIN_INCREASE_MS = 1.8, 20.0
+_ONSET_TOLERANCE_SECONDS = 90.0
+"""Allows for pod startup time and the lag of rate calculations."""
+_MAJOR_SLOWDOWN_CONFIDENCE = 80
+_MINOR_SLOWDOWN_CONFIDENCE = 48
+"""A small slowdown is reported but does not justify a rollback."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Rise:
-    """``way_back``: it is bad enough, and began with the revision for certain, so that a rollback is worth it."""
+class _Regression:
+    """A regression. ``warrants_rollback`` is True if it is severe and clearly began with the rollout."""
 
-    words: str
+    description: str
     cited: Sequence[Citation]
     confidence: int
-    way_back: bool = True
+    warrants_rollback: bool = True
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose pods are well, and whose errors or delays began with its newest revision."""
+    """Yield a finding for each workload with healthy pods whose errors or latency began with its newest revision."""
     yield from changed_formats(case)
     ratios = grouped(failing_shares(case), lambda m: m.subject)
-    timed = (m for m in movements(case) if m.measure is Measure.LATENCY and not m.alerted)
-    delays = grouped(timed, lambda m: m.subject)
-    erring = {ref for ref, moved in ratios.items() if _now(case, moved) >= _MORE}
-    late = {ref for ref, moved in delays.items() if any(m.rose >= _MUCH_LATER for m in moved)}
+    latencies = (m for m in movements(case) if m.measure is Measure.LATENCY and not m.alerted)
+    delays = grouped(latencies, lambda m: m.subject)
+    failing_refs = {ref for ref, metrics in ratios.items() if _current_max(case, metrics) >= _MIN_ERROR_RATIO_INCREASE}
+    slow_refs = {ref for ref, metrics in delays.items() if any(m.rose >= _ROLLBACK_SLOWDOWN_FACTOR for m in metrics)}
     for workload in case.workloads:
         living = list(workload.living)
         if not living or any(not pods.ready(p) or case.unwell(p) for p in living):
@@ -80,160 +80,210 @@ def analyse(case: Case) -> Iterator[Finding]:
         if not workload.revisions or not workload.only_newest(living):
             continue
         since = workload.revisions[0].since if workload.recent_rollout else None
-        own = [] if _held_back(case, workload) else delays.get(workload.ref, [])
-        fails = None
+        workload_latencies = [] if _is_resource_constrained(case, workload) else delays.get(workload.ref, [])
+        regression = None
         if since is not None:
-            shares = ratios.get(workload.ref, [])
-            fails = _measured(case, shares, since) or _alerted(case, workload, since) or _said(case, workload, since)
-            fails = fails or _late(case, workload, since)
-        if fails is not None and edited(workload) is not None and failing(case, workload) is not None:
-            continue  # its newest revision is only the restart that brought an edit: config_changes.py
-        if fails is not None:
-            yield _finding(case, workload, fails, calls(case).get(workload.ref, frozenset()) & erring)
-        elif slower := _slower(workload, own):
-            called = calls(case).get(workload.ref, frozenset())
-            # What it asks of its stores since then is its doing as well.
-            asked = {w.ref for w in case.workloads if w.ref in called and kind_of(w)}
-            told = _finding(case, workload, slower, passed := (called & late) - asked)
-            # A revision that changed nothing that is seen here brought something all the same.
-            sure = told.confidence if passed or _went_back(case, workload) else max(told.confidence, BAR)
-            yield replace(told, confidence=sure, about=told.about | asked)
+            error_ratios = ratios.get(workload.ref, [])
+            regression = (
+                _check_error_ratio(case, error_ratios, since)
+                or _check_error_alerts(case, workload, since)
+                or _check_logs(case, workload, since)
+            )
+            regression = regression or _check_caller_timeouts(case, workload, since)
+        if regression is not None and edited(workload) is not None and failing(case, workload) is not None:
+            continue  # the revision only restarted pods for a ConfigMap edit; see config_changes.py
+        if regression is not None:
+            yield _build_finding(case, workload, regression, calls(case).get(workload.ref, frozenset()) & failing_refs)
+        elif slowdown := _check_latency(workload, workload_latencies):
+            callees = calls(case).get(workload.ref, frozenset())
+            # Slow databases do not clear the revision: its queries may be the cause.
+            databases = {w.ref for w in case.workloads if w.ref in callees and kind_of(w)}
+            finding = _build_finding(case, workload, slowdown, slow_callees := (callees & slow_refs) - databases)
+            # A revision can change behaviour without any visible change to its containers.
+            confidence = (
+                finding.confidence
+                if slow_callees or _is_remedial_rollback(case, workload)
+                else max(finding.confidence, BAR)
+            )
+            yield replace(finding, confidence=confidence, about=finding.about | databases)
 
 
-def _slower(workload: Workload, moved: Sequence[Movement]) -> _Rise | None:
-    """Its requests began to take longer in the minutes in which its newest revision came, however long ago that was."""
+def _check_latency(workload: Workload, latencies: Sequence[Movement]) -> _Regression | None:
+    """Return a regression if latency rose at the time of the newest rollout, however long ago that was."""
     since = workload.revisions[0].since if len(workload.revisions) > 1 else None
     if since is None:
         return None
-    for m in moved:
+    for m in latencies:
         change = m.change
-        if change is None or m.passes or m.rose < _SLOWER or m.by < _MILLISECONDS:
+        if change is None or m.passes or m.rose < _MIN_SLOWDOWN_FACTOR or m.by < _MIN_INCREASE_MS:
             continue
-        at = since.timestamp()
-        if change.earliest - _APART <= at <= change.latest + _APART:
-            words = f"a request takes {m.after:.0f} ms, {m.before or 0:.0f} ms before"
-            much = m.rose >= _MUCH_LATER and m.by >= _LATER
-            return _Rise(words, [m.citation], _COINCIDES if much else _NOTICED, way_back=much)
+        rollout_at = since.timestamp()
+        if change.earliest - _ONSET_TOLERANCE_SECONDS <= rollout_at <= change.latest + _ONSET_TOLERANCE_SECONDS:
+            description = f"a request takes {m.after:.0f} ms, up from {m.before or 0:.0f} ms"
+            severe = m.rose >= _ROLLBACK_SLOWDOWN_FACTOR and m.by >= _ROLLBACK_INCREASE_MS
+            return _Regression(
+                description,
+                [m.citation],
+                _MAJOR_SLOWDOWN_CONFIDENCE if severe else _MINOR_SLOWDOWN_CONFIDENCE,
+                warrants_rollback=severe,
+            )
     return None
 
 
-def _held_back(case: Case, workload: Workload) -> bool:
-    """Whether it got other limits, or is throttled though it uses no more CPU than before: it is not its code."""
-    if "resources" in {part for c in _containers(workload) for part in workload.changed(c)}:
+def _is_resource_constrained(case: Case, workload: Workload) -> bool:
+    """Return True if resources changed, or throttling rose without more CPU usage, so the code is not the cause."""
+    if "resources" in {part for c in _container_names(workload) for part in workload.changed(c)}:
         return True
     rose = {m.measure: m.rose for m in movements(case) if m.subject == workload.ref and m.change is not None}
-    return rose.get(Measure.THROTTLING, 1.0) >= _SLOWER and rose.get(Measure.CPU, 1.0) < _SLOWER
+    return (
+        rose.get(Measure.THROTTLING, 1.0) >= _MIN_SLOWDOWN_FACTOR and rose.get(Measure.CPU, 1.0) < _MIN_SLOWDOWN_FACTOR
+    )
 
 
-def _containers(workload: Workload) -> list[str]:
+def _container_names(workload: Workload) -> list[str]:
     return [fields.text(c, "name") for c in fields.items(workload.revisions[0].template, "spec", "containers")]
 
 
-def _now(case: Case, moved: Sequence[Movement]) -> float:
-    """The highest of their last values. A rate over minutes goes on for as long after its pod is gone."""
-    late = (case.now - _LAST).timestamp()
-    own = [m for m in moved if case.find(kinds.POD, m.labels.get("namespace", ""), m.labels.get("pod", ""))]
-    return max((m.points[-1][1] for m in own or moved if m.points and m.points[-1][0] >= late), default=0.0)
+def _current_max(case: Case, metrics: Sequence[Movement]) -> float:
+    """Return the highest recent value, preferring existing pods because a rate series outlives its pod."""
+    cutoff = (case.now - _RECENT_WINDOW).timestamp()
+    live = [m for m in metrics if case.find(kinds.POD, m.labels.get("namespace", ""), m.labels.get("pod", ""))]
+    return max((m.points[-1][1] for m in live or metrics if m.points and m.points[-1][0] >= cutoff), default=0.0)
 
 
-def _measured(case: Case, moved: Sequence[Movement], since: datetime) -> _Rise | None:
-    """By the errors of all its pods, those of the revision before included; there must still be many at the end."""
-    at, late = since.timestamp(), (case.now - _LAST).timestamp()
-    before = [value for m in moved for when, value in m.points if when < at]
-    latest = [value for m in moved for when, value in m.points if when >= max(late, at)]
-    if len(before) < _LEAST or len(latest) < _LEAST:
+def _check_error_ratio(case: Case, ratios: Sequence[Movement], since: datetime) -> _Regression | None:
+    """Return a regression if the error ratio across old and new pods rose after the rollout and is still high."""
+    rollout_at, cutoff = since.timestamp(), (case.now - _RECENT_WINDOW).timestamp()
+    before = [value for m in ratios for when, value in m.points if when < rollout_at]
+    latest = [value for m in ratios for when, value in m.points if when >= max(cutoff, rollout_at)]
+    if len(before) < _MIN_SAMPLES or len(latest) < _MIN_SAMPLES:
         return None
-    usual, now = median(before), median(latest)
-    high = max(usual + _MORE, _TIMES * usual)
-    soon = [when for m in moved for when, value in m.points if when >= at and value >= high]
-    if min(now, _now(case, moved)) < high or not soon or min(soon) - at > _SOON.total_seconds():
+    baseline, current = median(before), median(latest)
+    threshold = max(baseline + _MIN_ERROR_RATIO_INCREASE, _MIN_ERROR_FACTOR * baseline)
+    breaches = [when for m in ratios for when, value in m.points if when >= rollout_at and value >= threshold]
+    if (
+        min(current, _current_max(case, ratios)) < threshold
+        or not breaches
+        or min(breaches) - rollout_at > _MAX_ONSET_DELAY.total_seconds()
+    ):
         return None
-    cited = [m.citation for m in moved if m.points and m.points[-1][0] >= late]
-    return _Rise(f"{now:.0%} of its requests fail, {usual:.1%} did before", cited[:2], _MEASURED)
+    cited = [m.citation for m in ratios if m.points and m.points[-1][0] >= cutoff]
+    return _Regression(f"{current:.0%} of its requests fail, up from {baseline:.1%}", cited[:2], _MEASURED_CONFIDENCE)
 
 
-def _alerted(case: Case, workload: Workload, since: datetime) -> _Rise | None:
-    """Where nobody's series tell, by an alert about its errors that began after the revision came."""
-    for alert, about in alerted(case):
-        begun = alert.starts_at.astimezone(UTC) - since
-        errors = measure_of(alert.name) is Measure.ERRORS
-        if about.ref == workload.ref and errors and timedelta(0) <= begun <= _SOON:
-            minutes = max(1, round(begun.total_seconds() / 60))
-            return _Rise(f"alert {alert.name} began {minutes} min later", [citing.of_alert(alert)], _ALERTED)
+def _check_error_alerts(case: Case, workload: Workload, since: datetime) -> _Regression | None:
+    """Return a regression if an error alert for the workload started soon after the rollout."""
+    for alert, subject in alerted(case):
+        delay = alert.starts_at.astimezone(UTC) - since
+        is_error_alert = measure_of(alert.name) is Measure.ERRORS
+        if subject.ref == workload.ref and is_error_alert and timedelta(0) <= delay <= _MAX_ONSET_DELAY:
+            minutes = max(1, round(delay.total_seconds() / 60))
+            return _Regression(
+                f"alert {alert.name} began {minutes} min later", [citing.of_alert(alert)], _ALERT_CONFIDENCE
+            )
     return None
 
 
-def _said(case: Case, workload: Workload, since: datetime) -> _Rise | None:
-    """Where nobody measures requests, by the logs of its pods; what was before them only a caller's log can tell."""
-    if any(m.subject == workload.ref for m in failing_shares(case)) or (found := failing(case, workload)) is None:
+def _check_logs(case: Case, workload: Workload, since: datetime) -> _Regression | None:
+    """Return a regression based on logged failures if the workload has no error metrics.
+
+    The new pods' logs do not cover the time before the rollout, so only a related workload's log can confirm the onset.
+    """
+    if any(m.subject == workload.ref for m in failing_shares(case)) or (failures := failing(case, workload)) is None:
         return None
     if kind_of(workload) and said(case, workload, NOT_THERE):
         return None
-    words, most = f"{found.share:.0%} of what it logs are failures", f": {gist(found.said[0].value, 200)}"
-    known = calls(case)
-    stores = {ref for ref in known[workload.ref] if kind_of(case.by_ref[ref]) or case.by_ref[ref].kind == "StatefulSet"}
-    for other in (w for w in case.workloads if workload.ref in known[w.ref] or stores & below(known, w.ref)):
-        if other is not workload and (own := failing(case, other)) is not None and own.began_after(since, _SOON):
-            cited = (found.said[0], own.said[0])
-            return _Rise(f"{words}, and {other.short} fails only since then{most}", cited, _MEASURED)
-    return _Rise(f"{words}{most}", found.said, _TOLD, way_back=False)
+    description, excerpt = (
+        f"{failures.share:.0%} of its log lines are failures",
+        f": {gist(failures.said[0].value, 200)}",
+    )
+    graph = calls(case)
+    stores = {ref for ref in graph[workload.ref] if kind_of(case.by_ref[ref]) or case.by_ref[ref].kind == "StatefulSet"}
+    for other in (w for w in case.workloads if workload.ref in graph[w.ref] or stores & below(graph, w.ref)):
+        if (
+            other is not workload
+            and (other_failures := failing(case, other)) is not None
+            and other_failures.began_after(since, _MAX_ONSET_DELAY)
+        ):
+            cited = (failures.said[0], other_failures.said[0])
+            return _Regression(
+                f"{description}, and {other.short} began failing at the same time{excerpt}", cited, _MEASURED_CONFIDENCE
+            )
+    return _Regression(f"{description}{excerpt}", failures.said, _LOG_CONFIDENCE, warrants_rollback=False)
 
 
-def _late(case: Case, workload: Workload, since: datetime) -> _Rise | None:
-    """By its callers: they wait for it in vain, and did not while the revision before served."""
+def _check_caller_timeouts(case: Case, workload: Workload, since: datetime) -> _Regression | None:
+    """Return a regression if callers' logs show timeouts that began only after the rollout."""
     for service, callers in waited_for(case).values():
         if behind_service(case, service) is not workload:
             continue
-        said = [complaint for _, group in callers.values() for complaint in group]
-        times = [at for complaint in said if (at := time_in(complaint.line.encode())) is not None]
-        begun = [at for complaint in said if (at := time_in(complaint.log.lines[0].encode())) is not None]
-        if len(times) == len(said) and begun and min(begun) < since <= min(times) <= since + _SOON:
-            cited = [citing.of_log(complaint.log, complaint.line) for complaint in said[-2:]]
-            return _Rise(f"it is slow: {', '.join(callers)} timed out waiting for it", cited, _MEASURED)
+        timeouts = [timeout for _, group in callers.values() for timeout in group]
+        times = [at for timeout in timeouts if (at := time_in(timeout.line.encode())) is not None]
+        log_starts = [at for timeout in timeouts if (at := time_in(timeout.log.lines[0].encode())) is not None]
+        if (
+            len(times) == len(timeouts)
+            and log_starts
+            and min(log_starts) < since <= min(times) <= since + _MAX_ONSET_DELAY
+        ):
+            cited = [citing.of_log(timeout.log, timeout.line) for timeout in timeouts[-2:]]
+            return _Regression(
+                f"it is slow: {', '.join(callers)} timed out waiting for it", cited, _MEASURED_CONFIDENCE
+            )
     return None
 
 
-def _went_back(case: Case, workload: Workload) -> bool:
-    """Whether the newest revision is an older one again, and more was changed since: somebody has been mending."""
+def _is_remedial_rollback(case: Case, workload: Workload) -> bool:
+    """Return True if the newest revision is a rollback that no alert is attributed to, so probably an attempted
+    fix.
+    """
     newest = workload.revisions[0]
     return newest.again and (newest.since is None or followed_by_alert(case, workload, newest.since) is None)
 
 
-def _finding(case: Case, workload: Workload, rise: _Rise, erring: frozenset[str]) -> Finding:
-    """``erring``: whom it calls, and fails too. Their errors are passed on, whatever was rolled out."""
+def _build_finding(case: Case, workload: Workload, regression: _Regression, failing_callees: frozenset[str]) -> Finding:
+    """Build the finding. Confidence is low if ``failing_callees`` could be the source of the errors."""
     newest = workload.revisions[0]
     pod = next(iter(workload.ready))
-    names = _containers(workload)
+    names = _container_names(workload)
     changed = {name: parts for name in names if (parts := workload.changed(name))}
     container = next(iter(changed), names[0] if names else "")
-    what = ", ".join(dict.fromkeys(part for parts in changed.values() for part in parts))
-    now, before = workload.template_of(container), workload.previous_container(container)
-    if now.get("securityContext") != before.get("securityContext"):
-        what = what.replace("other", "its securityContext")
+    changes = ", ".join(dict.fromkeys(part for parts in changed.values() for part in parts))
+    current, previous = workload.template_of(container), workload.previous_container(container)
+    if current.get("securityContext") != previous.get("securityContext"):
+        changes = changes.replace("other", "its securityContext")
     if variables := [name for container_name in names for name in workload.changed_variables(container_name)]:
-        what += f" ({', '.join(variables[:3])})"
-    tail = f"; {', '.join(sorted(erring))}, which it calls, fails as well" if erring else ""
+        changes += f" ({', '.join(variables[:3])})"
+    tail = f"; {', '.join(sorted(failing_callees))}, which it calls, is also failing" if failing_callees else ""
     finding = of_workload(
         Cause.CRASH_AFTER_ROLLOUT,
         workload,
         list(workload.ready),
         container,
-        confidence=_PASSED_ON if erring or _went_back(case, workload) else rise.confidence + (4 if changed else -12),
-        summary=f"since the newest revision of {workload.ref}, which changed {what or 'nothing in its containers'}, "
-        f"{rise.words}{tail}",
+        confidence=_PROPAGATED_CONFIDENCE
+        if failing_callees or _is_remedial_rollback(case, workload)
+        else regression.confidence + (4 if changed else -12),
+        summary=f"since the newest revision of {workload.ref}, which changed {changes or 'nothing in its containers'}, "
+        f"{regression.description}{tail}",
         evidence=[
-            *rise.cited,
+            *regression.cited,
             citing.of_object(newest.source, "metadata.creationTimestamp"),
             *(citing.of_object(source, path) for source, path in workload.differences(container)[:4]),
             *quote(case, pod, most=2, at_least=COMPLAINT),
         ],
         facts={"changed": ",".join(changed.get(container, ()))},
     )
-    left = {name: value for name, value in finding.facts.items() if rise.way_back or name != "servedRevision"}
-    if rise.way_back and rise.confidence >= _MEASURED and what and "servedRevision" not in left:
-        return or_undo(finding, f"Take back what its newest revision changed: {what}.", workload)
-    if "servedRevision" not in left:  # no container has ended, so none has last words
-        compared = f"what its newest revision changed ({what})" if what else "its newest revision"
-        log = f"kubectl logs -n {workload.namespace} {fields.name(pod)} -c {container}"
-        left.setdefault("remedy", f"See in its log whether {compared} is to blame: {log}"[:LONGEST])
-    return replace(finding, facts=left)
+    facts = {
+        name: value for name, value in finding.facts.items() if regression.warrants_rollback or name != "servedRevision"
+    }
+    if (
+        regression.warrants_rollback
+        and regression.confidence >= _MEASURED_CONFIDENCE
+        and changes
+        and "servedRevision" not in facts
+    ):
+        return or_undo(finding, f"Revert what its newest revision changed: {changes}.", workload)
+    if "servedRevision" not in facts:  # no container has exited, so there is no previous log
+        suspect = f"what its newest revision changed ({changes})" if changes else "its newest revision"
+        command = f"kubectl logs -n {workload.namespace} {fields.name(pod)} -c {container}"
+        facts.setdefault("remedy", f"Check the log to see whether {suspect} is the cause: {command}"[:LONGEST])
+    return replace(finding, facts=facts)

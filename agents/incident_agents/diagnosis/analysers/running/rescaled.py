@@ -1,4 +1,4 @@
-"""Somebody scaled a workload right before the trouble: too few pods are left, or so many that others get no turn."""
+"""Detection of failures after manual scaling: too few replicas, or so many that they exhaust a shared dependency."""
 
 from __future__ import annotations
 
@@ -20,65 +20,75 @@ from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.rescalings import Rescaling, rescaling
 from incident_commander.ports import Object
 
-_FEWER, _MORE = 80, 72
-"""Who has more pods is often given them for a load that is the cause itself."""
+_SCALE_DOWN_CONFIDENCE, _SCALE_UP_CONFIDENCE = 80, 72
+"""Lower for a scale-up, which is often a response to the load that is the real cause."""
 _NO_CONNECTION = phrases("TooManyConnections")
 
 
 def rescaled(case: Case) -> Iterator[Finding]:
-    """One finding for each that no autoscaler has, where somebody suffers since for whom nothing else has changed."""
+    """Yield a finding for each manually scaled workload if otherwise unexplained failures followed."""
     for workload in case.workloads if case.evidence.versions else ():
         change = rescaling(case.evidence, workload.object)
         if change is None or workload.maker is not None or case.topology.autoscalers(workload.object):
             continue
-        near = _in_need(case, workload, change) if change.after < change.before else _rivals(case, workload)
-        hurt = [one for one in near if suffers_since(case, one, change.at) and _is_calm(case, one, workload)]
-        if hurt:
-            yield _finding(case, workload, change, hurt)
+        candidates = (
+            _find_dependents(case, workload, change)
+            if change.after < change.before
+            else _find_competing_clients(case, workload)
+        )
+        affected = [
+            candidate
+            for candidate in candidates
+            if suffers_since(case, candidate, change.at) and _has_no_other_cause(case, candidate, workload)
+        ]
+        if affected:
+            yield _build_finding(case, workload, change, affected)
 
 
-def _in_need(case: Case, workload: Workload, change: Rescaling) -> list[Workload]:
-    """It, and its callers, but those that complain of others alone."""
+def _find_dependents(case: Case, workload: Workload, change: Rescaling) -> list[Workload]:
+    """Return the workload and its callers, except callers whose errors are only about other Services."""
     callers = [w for w in case.workloads if w.ref in above(calls(case), workload.ref)]
-    naming = [w for w in callers if any(case.is_behind(workload, s) for s in _complained_of(case, w))]
-    quiet = [w for w in callers if not case.complaints[w.ref]]
-    unknown = presumed_callers(case, workload.namespace, change.at) or naming_callers(case, workload, change.at)
-    return [workload, *naming, *quiet, *unknown]
+    with_errors = [w for w in callers if any(case.is_behind(workload, s) for s in _services_in_errors(case, w))]
+    without_errors = [w for w in callers if not case.complaints[w.ref]]
+    presumed = presumed_callers(case, workload.namespace, change.at) or naming_callers(case, workload, change.at)
+    return [workload, *with_errors, *without_errors, *presumed]
 
 
-def _complained_of(case: Case, caller: Workload) -> Iterator[Object]:
-    return filter(None, (case.service_at(one.address, caller.namespace) for one in case.complaints[caller.ref]))
+def _services_in_errors(case: Case, caller: Workload) -> Iterator[Object]:
+    return filter(None, (case.service_at(error.address, caller.namespace) for error in case.complaints[caller.ref]))
 
 
-def _rivals(case: Case, workload: Workload) -> list[Workload]:
-    """Those who call what it calls; where logs are read, only who gets no connection."""
-    known = calls(case)
-    rivals = [w for w in case.workloads if w is not workload and known[w.ref] & known[workload.ref]]
-    return [w for w in rivals if not case.evidence.logs or said(case, w, _NO_CONNECTION)]
+def _find_competing_clients(case: Case, workload: Workload) -> list[Workload]:
+    """Return workloads that share a dependency with this one and, if logs were collected, hit a connection limit."""
+    graph = calls(case)
+    competitors = [w for w in case.workloads if w is not workload and graph[w.ref] & graph[workload.ref]]
+    return [w for w in competitors if not case.evidence.logs or said(case, w, _NO_CONNECTION)]
 
 
-def _is_calm(case: Case, hurt: Workload, scaled: Workload) -> bool:
-    """Neither was it changed, nor is anybody else whom it needs changed or ill."""
-    needed = [case.by_ref[ref] for ref in below(calls(case), hurt.ref) - {hurt.ref, scaled.ref}]
-    between = above(calls(case), scaled.ref)
-    well = all(one.ref in between or (one.ready and not case.sick_of(one)) for one in needed)
-    return well and all(map(is_unchanged, (hurt, *needed)))
+def _has_no_other_cause(case: Case, affected: Workload, scaled: Workload) -> bool:
+    """Return True if the affected workload is unchanged and its other dependencies are unchanged and healthy."""
+    dependencies = [case.by_ref[ref] for ref in below(calls(case), affected.ref) - {affected.ref, scaled.ref}]
+    upstream = above(calls(case), scaled.ref)
+    healthy = all(
+        dependency.ref in upstream or (dependency.ready and not case.sick_of(dependency)) for dependency in dependencies
+    )
+    return healthy and all(map(is_unchanged, (affected, *dependencies)))
 
 
-def _finding(case: Case, workload: Workload, change: Rescaling, hurt: list[Workload]) -> Finding:
-    fewer, first = change.after < change.before, hurt[0]
-    shared = [] if fewer else sorted(calls(case)[workload.ref] & calls(case)[first.ref])
-    how = f", which calls {case.by_ref[shared[0]].name} as it does," if shared else ""
-    told = {"replicasBefore": str(change.before), "missedBy": first.short, "plannedWork": planned_work(case, workload)}
-    words = [cited for pod in first.living for cited in quote(case, pod, most=1, at_least=COMPLAINT)][:1]
+def _build_finding(case: Case, workload: Workload, change: Rescaling, affected: list[Workload]) -> Finding:
+    scaled_down, first = change.after < change.before, affected[0]
+    shared = [] if scaled_down else sorted(calls(case)[workload.ref] & calls(case)[first.ref])
+    relation = f", which also calls {case.by_ref[shared[0]].name}," if shared else ""
+    facts = {"replicasBefore": str(change.before), "missedBy": first.short, "plannedWork": planned_work(case, workload)}
+    log_lines = [cited for pod in first.living for cited in quote(case, pod, most=1, at_least=COMPLAINT)][:1]
     return of_object(
         Cause.REPLICAS_CHANGED,
         workload.object,
-        confidence=_FEWER if fewer else _MORE,
+        confidence=_SCALE_DOWN_CONFIDENCE if scaled_down else _SCALE_UP_CONFIDENCE,
         summary=f"{workload.ref} was scaled from {change.before} to {change.after} at {change.at:%H:%M:%S} UTC, and "
-        f"{'it' if first is workload else first.short}{how} fails since"
-        + "".join(f": {gist(cited.value, 200)}" for cited in words),
-        evidence=[citing.of_object(workload.object, "spec.replicas"), *words],
-        facts=workload.facts() | {name: value for name, value in told.items() if value},
-        about=[*hurt, *(pod for one in hurt for pod in case.sick_of(one)), *shared],
+        f"{'it' if first is workload else first.short}{relation} has been failing since"
+        + "".join(f": {gist(cited.value, 200)}" for cited in log_lines),
+        evidence=[citing.of_object(workload.object, "spec.replicas"), *log_lines],
+        facts=workload.facts() | {name: value for name, value in facts.items() if value},
+        about=[*affected, *(pod for other in affected for pod in case.sick_of(other)), *shared],
     )

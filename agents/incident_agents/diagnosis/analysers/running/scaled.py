@@ -1,4 +1,4 @@
-"""A workload is scaled to zero, or to fewer members than are asked for, and somebody misses it."""
+"""A workload that others depend on is scaled to zero or to too few replicas."""
 
 from __future__ import annotations
 
@@ -36,58 +36,64 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.DEPLOYMENT,), events=True),
 )
 
-_PRESUMED, _LIKELY = 76, 62
-_NOBODY_ASKS = 46
-"""Scaled to zero for a while, and nobody misses it: many are, on purpose."""
+_PRESUMED_CALLER_CONFIDENCE, _LIKELY_NEEDED_CONFIDENCE = 76, 62
+_UNUSED_CONFIDENCE = 46
+"""Confidence when there is no visible impact. Many workloads are scaled to zero intentionally."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each Deployment and StatefulSet without wanted replicas."""
+    """Yield findings for harmful replica changes and for each Deployment or StatefulSet with zero replicas."""
     yield from rescaled(case)
     yield from missing_members(case)
     for workload in case.workloads:
-        none = (
+        at_zero = (
             workload.kind in ("Deployment", "StatefulSet") and fields.integer(workload.object, "spec", "replicas") == 0
         )
-        # Who has taken it over has its reason: pods of its own, or nothing to do. If not, it says so itself.
-        if none and workload.ref not in taken_over(case):
-            yield _finding(case, workload)
+        # A controller that manages the workload scales it to zero deliberately and reports its own failures.
+        if at_zero and workload.ref not in taken_over(case):
+            yield _build_finding(case, workload)
 
 
-def _finding(case: Case, workload: Workload) -> Finding:
-    # Where another version of it runs, it is the Service that was left behind.
-    beside = case.services(workload.namespace)
-    selecting = [s for s in beside if selects(fields.strings(s, "spec", "selector"), workload.labels)]
+def _build_finding(case: Case, workload: Workload) -> Finding:
+    # If another version is running, the problem is the Service's outdated selector.
+    namespace_services = case.services(workload.namespace)
+    selecting = [s for s in namespace_services if selects(fields.strings(s, "spec", "selector"), workload.labels)]
     services = [s for s in selecting if not endpoints.ready(case, s) and not runs_instead(case, s)]
     quotes = [(caller, quote) for s in services for caller, quote in complaints(case, s)]
     refs = {reference(s) for s in services}
     callers = [w for w in case.workloads if w is not workload and refs & configured(case, w).keys()]
     events = case.events(workload.object, "ScalingReplicaSet", "SuccessfulDelete")
-    # On purpose or not is not to be seen; that others need it is, or that it served until just now and somebody asks.
-    missed = bool(services and events) and (bool(case.alerts) or case.evidence.target is not None)
-    waiting = {ref: moved for ref, moved in backlogs(case).items() if ref in calls(case).get(workload.ref, ())}
-    # Only who calls a Service that has no pods is missing something; its other pods may be another workload's.
+    # Intent is not observable. Dependents are, and so is a scale-down shortly before the incident.
+    recently_serving = bool(services and events) and (bool(case.alerts) or case.evidence.target is not None)
+    queues = {ref: backlog for ref, backlog in backlogs(case).items() if ref in calls(case).get(workload.ref, ())}
+    # Only Services without endpoints matter, because another workload may back the same Service.
     alerts = [a.name for a, about in alerted(case) if about is workload and not of_scraping(a)] if services else []
-    needed = bool(waiting or alerts) or (bool(callers) and not _stands(case, workload, callers))
-    missing = [w for w, _ in quotes] or [w for w in callers if needed and suffers(case, w)]
-    stopped_at = fields.parse_moment(event_time(events[0])) if services and events and not missing else None
+    needed = bool(queues or alerts) or (bool(callers) and not _is_long_idle(case, workload, callers))
+    affected = [w for w, _ in quotes] or [w for w in callers if needed and suffers(case, w)]
+    stopped_at = fields.parse_moment(event_time(events[0])) if services and events and not affected else None
     presumed = presumed_callers(case, workload.namespace, stopped_at)
-    missing += presumed
-    told = {"missedBy": missing[0].short if missing else "", "plannedWork": planned_work(case, workload)}
-    starved = _starved(case, workload, events)
-    least = _LIKELY if missed or starved else _NOBODY_ASKS
-    confidence = 92 if quotes else 84 if needed else _PRESUMED if presumed else least
-    who = ", ".join(sorted({w.ref for w, _ in quotes} | {w.ref for w in callers})[:3])
-    tail = f"; {who} calls it" if who else followed_by(presumed)
-    tail += f"; messages pile up at {', '.join(waiting)}, which it takes them from" if waiting else ""
-    tail += f"; {starved.ref}, which shares a store with it, fails since" if starved and not missing else ""
-    tail += f"; alert {alerts[0]} fires about it" if alerts else ""
+    affected += presumed
+    facts = {"missedBy": affected[0].short if affected else "", "plannedWork": planned_work(case, workload)}
+    queue_client = _find_affected_queue_client(case, workload, events)
+    minimum = _LIKELY_NEEDED_CONFIDENCE if recently_serving or queue_client else _UNUSED_CONFIDENCE
+    confidence = 92 if quotes else 84 if needed else _PRESUMED_CALLER_CONFIDENCE if presumed else minimum
+    caller_names = ", ".join(sorted({w.ref for w, _ in quotes} | {w.ref for w in callers})[:3])
+    tail = f"; {caller_names} calls it" if caller_names else followed_by(presumed)
+    tail += f"; messages pile up at {', '.join(queues)}, which it consumes from" if queues else ""
+    tail += (
+        f"; {queue_client.ref}, which shares a queue or database with it, is now failing"
+        if queue_client and not affected
+        else ""
+    )
+    tail += f"; alert {alerts[0]} is firing for it" if alerts else ""
     if any("downscaler" in key for key in fields.strings(workload.object, "metadata", "annotations")):
-        tail += "; a downscaler did that, by its hours (annotations downscaler/uptime, downscaler/exclude)"
+        tail += "; a downscaler did this on a schedule (annotations downscaler/uptime, downscaler/exclude)"
     for hpa in case.topology.autoscalers(workload.object) if services else ():
         # https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#implicit-maintenance-mode-deactivation
-        least = fields.integer(hpa, "spec", "minReplicas") or 1
-        tail += f"; its HPA does nothing at zero: scale it up, and the HPA takes over, from its minimum of {least}"
+        minimum = fields.integer(hpa, "spec", "minReplicas") or 1
+        tail += (
+            f"; its HPA is inactive at zero replicas: scale it up and the HPA takes over, with a minimum of {minimum}"
+        )
     return Finding(
         cause=Cause.SCALED_TO_ZERO,
         object=workload.target,
@@ -98,23 +104,32 @@ def _finding(case: Case, workload: Workload) -> Finding:
             *(quote for _, quote in quotes[:3]),
             *(c for s in services[:2] for c in endpoints.cited(case, s)[:1]),
             *(citing.of_event(e) for e in events[:1]),
-            *(moved.citation for moved in list(waiting.values())[:1]),
+            *(backlog.citation for backlog in list(queues.values())[:1]),
         ),
-        facts=workload.facts() | {name: value for name, value in told.items() if value},
-        about=frozenset({workload.ref, *(reference(s) for s in services), *(w.ref for w in missing)}),
+        facts=workload.facts() | {name: value for name, value in facts.items() if value},
+        about=frozenset({workload.ref, *(reference(s) for s in services), *(w.ref for w in affected)}),
     )
 
 
-def _starved(case: Case, worker: Workload, events: Sequence[Object]) -> Workload | None:
-    """Nobody calls a worker: who uses the same queue, and has been failing since it was stopped, misses it."""
-    at = fields.parse_moment(event_time(events[0])) if events else None
-    if at is None:
+def _find_affected_queue_client(case: Case, worker: Workload, events: Sequence[Object]) -> Workload | None:
+    """Return a workload that feeds the worker's queue and started failing when the worker was scaled down.
+
+    The call graph does not show this impact because queue consumers have no callers.
+    """
+    stopped_at = fields.parse_moment(event_time(events[0])) if events else None
+    if stopped_at is None:
         return None
-    return next((w for w in case.workloads if fails_since(case, w, at, SOON) and worker.ref in feeders(case, w)), None)
+    return next(
+        (w for w in case.workloads if fails_since(case, w, stopped_at, SOON) and worker.ref in feeders(case, w)), None
+    )
 
 
-def _stands(case: Case, workload: Workload, callers: list[Workload]) -> bool:
-    """Whether it has been at zero for longer than events are kept, and none of those who would call it misses it."""
-    kept = any(case.is_fresh(e) for e in case.evidence.of(kinds.EVENT) if fields.namespace(e) == workload.namespace)
-    silent = all(any(log.lines for pod in w.living for log in case.logs(pod)) for w in callers)
-    return kept and silent and not case.events(workload.object)
+def _is_long_idle(case: Case, workload: Workload, callers: list[Workload]) -> bool:
+    """Return True if the scale-down predates the retained events and all callers have logs that would show an
+    impact.
+    """
+    has_events = any(
+        case.is_fresh(e) for e in case.evidence.of(kinds.EVENT) if fields.namespace(e) == workload.namespace
+    )
+    callers_have_logs = all(any(log.lines for pod in w.living for log in case.logs(pod)) for w in callers)
+    return has_events and callers_have_logs and not case.events(workload.object)

@@ -1,6 +1,6 @@
-"""A log that somebody shows, of a program of which nothing else is known: it may run, or have ended.
+"""Analysis of pasted logs from containers whose state is unknown.
 
-He shows it since something is wrong, so that what is known to end programs counts in it, whatever came after.
+A user pastes a log because something is wrong, so known fatal errors are reported even if the log continues.
 """
 
 from __future__ import annotations
@@ -24,56 +24,58 @@ from incident_commander.evidence.logs import Level
 from incident_commander.evidence.logs.heads import level_in
 from incident_commander.ports import Object
 
-_SURE, _PERHAPS = 70, 60
-"""Where it says what is wrong; where programs that go on say so as well."""
-_LONG = timedelta(hours=1)
-_HEADLINE = 200
-"""Characters of what it says that a summary has room for."""
+_CONCLUSIVE_CONFIDENCE, _INCONCLUSIVE_CONFIDENCE = 70, 60
+"""Confidence for an error that identifies the problem, and for one that healthy applications also log."""
+_MIN_RECOVERY_TIME = timedelta(hours=1)
+_MAX_QUOTE_LENGTH = 200
+"""Maximum length of the log excerpt in a summary."""
 
 
 def shown_logs(case: Case) -> Iterator[Finding]:
-    """One finding for each program that says, in words whose meaning is known, what is wrong.
+    """Yield a finding for each pasted log with a known error.
 
-    Of a controller it is about what that works at, where it names it.
+    If a controller's log names the object being reconciled, the finding is about that object.
     """
     for workload in case.workloads if case.evidence.pasted else ():
         for pod in workload.living:
             for container in pods.containers(pod):
                 if fields.mapping(container.status, "state"):
                     continue
-                why = exit_reason(case, pod, container.name, _HEADLINE)
-                error = why.error if why is not None else None
-                if why is None or error is None or _outlived(case, workload, error):
+                reason = exit_reason(case, pod, container.name, _MAX_QUOTE_LENGTH)
+                error = reason.error if reason is not None else None
+                if reason is None or error is None or _has_recovered(case, workload, error):
                     continue
-                if error.quiet or not _calm(why):
-                    yield _finding(workload, pod, container.name, why, error)
+                if error.quiet or not _is_below_warning(reason):
+                    yield _build_finding(workload, pod, container.name, reason, error)
 
 
-def _outlived(case: Case, workload: Workload, error: KnownError) -> bool:
-    """Whether it is a mishap of every day, after which the log goes on for long without it."""
+def _has_recovered(case: Case, workload: Workload, error: KnownError) -> bool:
+    """Return True if the error is routine and the log continues for a long time without repeating it."""
     logs = case.listen_to(workload) if error.everyday else ()
-    after = [listened.goes_on(remark.last) for listened in logs for remark in listened.heard(error.phrases)]
-    return min(after, default=timedelta(0)) > _LONG
+    quiet_periods = [
+        parsed_log.goes_on(remark.last) for parsed_log in logs for remark in parsed_log.heard(error.phrases)
+    ]
+    return min(quiet_periods, default=timedelta(0)) > _MIN_RECOVERY_TIME
 
 
-def _calm(why: ExitReason) -> bool:
-    return Level.UNKNOWN < level_in(why.cited.value) < Level.WARN
+def _is_below_warning(reason: ExitReason) -> bool:
+    return Level.UNKNOWN < level_in(reason.cited.value) < Level.WARN
 
 
-def _finding(workload: Workload, pod: Object, container: str, why: ExitReason, error: KnownError) -> Finding:
-    others = error.everyday and error.cause in CAUSES.values()  # those of stores, which tell of themselves
-    cause = Cause.APPLICATION_ERROR if error.cause in (None, Cause.BAD_COMMAND) or others else error.cause
-    facts = {**why.advice, "resource": error.resource, "key": why.named}
-    found = of_workload(
+def _build_finding(workload: Workload, pod: Object, container: str, reason: ExitReason, error: KnownError) -> Finding:
+    is_database_error = error.everyday and error.cause in CAUSES.values()  # covered by the database analysers
+    cause = Cause.APPLICATION_ERROR if error.cause in (None, Cause.BAD_COMMAND) or is_database_error else error.cause
+    facts = {**reason.advice, "resource": error.resource, "key": reason.named}
+    finding = of_workload(
         cause,
         workload,
         [pod],
         container,
-        confidence=_SURE if why.settled else _PERHAPS,
-        summary=f"container {container} says: {why.said}{why.meaning}",
-        evidence=[why.cited],
+        confidence=_CONCLUSIVE_CONFIDENCE if reason.settled else _INCONCLUSIVE_CONFIDENCE,
+        summary=f"container {container} logs: {reason.said}{reason.meaning}",
+        evidence=[reason.cited],
         facts={fact: value for fact, value in facts.items() if fact in KNOWN[cause]},
         about=[workload, pod],
     )
-    worked_at = subject(why.known.said.string) if why.known is not None else None
-    return replace(found, object=target_of(worked_at)) if worked_at is not None else found
+    reconciled = subject(reason.known.said.string) if reason.known is not None else None
+    return replace(finding, object=target_of(reconciled)) if reconciled is not None else finding

@@ -1,6 +1,6 @@
-"""A container does not end when it is told to, and holds its pod until its grace period is over.
+"""Detection of containers that ignore SIGTERM and delay pod deletion for the whole grace period.
 
-Most often it is a shell that does not pass the signal on:
+The usual cause is a shell that does not forward the signal:
 https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#pod-termination
 """
 
@@ -15,20 +15,20 @@ from incident_agents.diagnosis.workload import Workload
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields, pods
 
-_PATIENCE = timedelta(seconds=45)
-"""More than most programs need to say good-bye."""
-_SURE = 84
+_SHUTDOWN_TIMEOUT = timedelta(seconds=45)
+"""Longer than most graceful shutdowns take."""
+_CONFIDENCE = 84
 
 
 def slow_ends(case: Case, workload: Workload) -> Iterator[Finding]:
-    """At most one finding: the others of the pod have ended, and it runs on."""
+    """Yield at most one finding for a container that keeps running after others in its terminating pod have exited."""
     for pod in workload.pods if workload.kind != "Job" else ():
         if not pods.terminating(pod) or pods.lingers(pod, case.now):
             continue
-        own = [one for one in pods.containers(pod) if not one.init]
-        ends = [at for one in own if (at := _ended(one)) is not None]
-        running = [one for one in own if one.running]
-        if not ends or not running or case.now - max(ends) < _PATIENCE:
+        containers = [container for container in pods.containers(pod) if not container.init]
+        exit_times = [at for container in containers if (at := _finished_at(container)) is not None]
+        running = [container for container in containers if container.running]
+        if not exit_times or not running or case.now - max(exit_times) < _SHUTDOWN_TIMEOUT:
             continue
         name, grace = running[0].name, fields.integer(pod, "metadata", "deletionGracePeriodSeconds") or 30
         yield of_workload(
@@ -36,22 +36,26 @@ def slow_ends(case: Case, workload: Workload) -> Iterator[Finding]:
             workload,
             [pod],
             name,
-            confidence=_SURE,
-            summary=f"container {name} does not end when it is told to (SIGTERM): pod {fields.name(pod)}, whose other "
-            f"containers have ended, stays until its grace period of {grace} s is over, and its successor waits",
+            confidence=_CONFIDENCE,
+            summary=(
+                f"container {name} does not exit on SIGTERM: pod {fields.name(pod)}, whose other containers have "
+                f"exited, blocks its replacement until its grace period of {grace} s expires"
+            ),
             evidence=[
                 citing.of_object(pod, f"{running[0].path}.state.running.startedAt"),
                 citing.of_object(pod, "metadata.deletionTimestamp"),
             ],
             facts={
                 "reason": "SignalIgnored",
-                "remedy": f"Have container {name} end at SIGTERM: start its program by exec and not below a shell, or "
-                "trap TERM there; until then lower terminationGracePeriodSeconds.",
-                "avoid": "deleting pods by force: requests and files are lost",
+                "remedy": (
+                    f"Make container {name} exit on SIGTERM: start the application with exec rather than as a child "
+                    "of a shell, or trap TERM in the shell. Until then, lower terminationGracePeriodSeconds."
+                ),
+                "avoid": "force-deleting pods: in-flight requests and unsaved files are lost",
             },
         )
         return
 
 
-def _ended(container: pods.Container) -> datetime | None:
+def _finished_at(container: pods.Container) -> datetime | None:
     return fields.moment(container.status, "state", "terminated", "finishedAt")

@@ -1,4 +1,6 @@
-"""A probe ends a container before it has started: it is still at work on its data, or has less CPU than before."""
+"""Detection of containers that a probe kills during a slow startup, caused by data processing or a lowered CPU
+limit.
+"""
 
 from __future__ import annotations
 
@@ -21,21 +23,25 @@ from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.lexicon import phrases
 from incident_commander.evidence.logs.times import time_in
 
-_MIGRATES, _WORKS = phrases("Migrating"), phrases("LongStart", "SeriesReplayed")
-_NOT_YET = phrases("Unavailable")
-_SURE, _GOES_ON = 84, 76
-_AMID = "a restart, or a rollback amid the migration: its data are half of the new version"
-_RECOVERS = "a restart, which begins anew, or deleting its log or its volume: it recovers from them"
-_LAST = 8
-"""Lines before its end that tell what it was about."""
-_STEPS, _SILENT = 4, timedelta(seconds=25)
-"""Who has said so much, and something so shortly before its end, was getting on."""
-_ASKED_TO_END = re.compile(r"SIGTERM|signal 15|shutting down|terminated", re.IGNORECASE)
+_MIGRATION, _STARTUP_TASK = phrases("Migrating"), phrases("LongStart", "SeriesReplayed")
+_UNAVAILABLE = phrases("Unavailable")
+_KNOWN_REASON_CONFIDENCE, _PROGRESS_CONFIDENCE = 84, 76
+_AVOID_DURING_MIGRATION = "a restart or rollback during the migration: the data is only partly migrated"
+_AVOID_DURING_RECOVERY = "a restart, which starts recovery again, or deleting its log or volume: recovery needs them"
+_TAIL_LINES = 8
+"""Number of final log lines searched for the interrupted task."""
+_MIN_PROGRESS_LINES, _MAX_SILENCE = 4, timedelta(seconds=25)
+"""This many lines, the last of them this close to the kill, indicate that startup was progressing."""
+_SHUTDOWN_MESSAGE = re.compile(r"SIGTERM|signal 15|shutting down|terminated", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
 class SlowStart:
-    """``words`` go on after the name of the probe. ``migrates``: neither version can use the data until it ends."""
+    """An interrupted startup.
+
+    ``words`` follows the probe's name in the summary. ``migrates`` marks a migration, during which neither version can
+    use the data.
+    """
 
     confidence: int
     words: str
@@ -46,94 +52,108 @@ class SlowStart:
 
 
 def slow_start(case: Case, failing: Failing) -> SlowStart | None:
-    """None where it has served, says that something failed, or says nothing of what it does."""
+    """Explain a probe kill by slow startup.
+
+    Return None if the container was serving, logged errors or shows no reason.
+    """
     name = failing.container.name
     if failing.probe == "readiness" or answered_once(failing) or listened(case, failing.pod, name):
         return None
     log = next((log for log in case.logs(failing.pod, name) if log.lines), None)
-    if log is None or _complains(case, failing):
+    if log is None or _has_logged_errors(case, failing):
         return None
-    less = origin(case, failing.workload, failing.pod, failing.container, "cpu")
-    if less is not None and less.before is not None:
-        return _throttled(failing, less)
-    return _at_work(failing, log)
+    limit_origin = origin(case, failing.workload, failing.pod, failing.container, "cpu")
+    if limit_origin is not None and limit_origin.before is not None:
+        return _describe_throttled_start(failing, limit_origin)
+    return _find_interrupted_task(failing, log)
 
 
-def _complains(case: Case, failing: Failing) -> bool:
-    """Whether it says that something failed, and not only to its callers that it is not ready for them yet."""
-    said = weightiest(case, failing.pod, failing.container.name, at_least=COMPLAINT)
-    calm = (_WORKS.match, _MIGRATES.match, _NOT_YET.match, mere_warning)
-    return any(not any(judge(line) for judge in calm) for _, line in said)
+def _has_logged_errors(case: Case, failing: Failing) -> bool:
+    """Return True if the container logged errors other than warnings, progress or "not ready yet" responses."""
+    errors = weightiest(case, failing.pod, failing.container.name, at_least=COMPLAINT)
+    benign_checks = (_STARTUP_TASK.match, _MIGRATION.match, _UNAVAILABLE.match, mere_warning)
+    return any(not any(is_benign(line) for is_benign in benign_checks) for _, line in errors)
 
 
 def cut_short(case: Case, failing: Failing) -> bool:
-    """Whether a container was ended before it listened, and has not said that anything failed: it hangs, or is slow."""
+    """Return True if the container was killed before listening and logged no errors, so it hangs or starts slowly."""
     name = failing.container.name
-    said = any(log.lines for log in case.logs(failing.pod, name))
-    return said and not (answered_once(failing) or listened(case, failing.pod, name) or _complains(case, failing))
+    has_logs = any(log.lines for log in case.logs(failing.pod, name))
+    return has_logs and not (
+        answered_once(failing) or listened(case, failing.pod, name) or _has_logged_errors(case, failing)
+    )
 
 
 def busy(case: Case, failing: Failing) -> str:
-    """What a container that runs says last of its work, where it says nothing worse; or the empty string."""
+    """Return the running container's latest startup progress line. Empty if there is none or it logged errors."""
     log = next((log for log in case.logs(failing.pod, failing.container.name) if not log.previous), None)
-    if log is None or pods.killed_for_memory(failing.pod) or _complains(case, failing):
+    if log is None or pods.killed_for_memory(failing.pod) or _has_logged_errors(case, failing):
         return ""
-    last = next((line for line in reversed(log.lines[-3:]) if _MIGRATES.match(line) or _WORKS.match(line)), "")
+    last = next((line for line in reversed(log.lines[-3:]) if _MIGRATION.match(line) or _STARTUP_TASK.match(line)), "")
     return gist(last, 160) if last else ""
 
 
-def _throttled(failing: Failing, less: Origin) -> SlowStart:
+def _describe_throttled_start(failing: Failing, limit_origin: Origin) -> SlowStart:
     limit = fields.quantity(failing.container.spec, "resources", "limits", "cpu")
-    now, before = (format_cpu(amount) for amount in (limit, less.before) if amount is not None)
-    of = f"{failing.workload.short} -n {failing.workload.namespace} -c {failing.container.name}"
-    more = less.remedy or f"Give it its CPU back: kubectl set resources {of} --limits=cpu={before}"
+    current, previous = (format_cpu(amount) for amount in (limit, limit_origin.before) if amount is not None)
+    arguments = f"{failing.workload.short} -n {failing.workload.namespace} -c {failing.container.name}"
+    advice = limit_origin.remedy or f"Restore its CPU limit: kubectl set resources {arguments} --limits=cpu={previous}"
     return SlowStart(
-        _SURE,
-        f"ends the container before it has started: it starts slower with its CPU limit of {now}, {less.words}",
-        f"{more}. Or let it start slowly, with a startupProbe." if not less.remedy else more,
-        less.cited,
-        avoid="a restart: it starts as slowly again",
+        _KNOWN_REASON_CONFIDENCE,
+        f"kills the container before it has started: startup is slower with its CPU limit of {current}, "
+        f"{limit_origin.words}",
+        f"{advice}. Or allow a slow start with a startupProbe." if not limit_origin.remedy else advice,
+        limit_origin.cited,
+        avoid="a restart: startup will be just as slow",
     )
 
 
-def _at_work(failing: Failing, log: Log) -> SlowStart | None:
-    last = log.lines[-_LAST:]
-    for words in (_MIGRATES, _WORKS):
-        for line in reversed(last):
-            if words.match(line):
-                return _amid(failing, log, line, migrates=words is _MIGRATES)
-    ended = log.previous or any(_ASKED_TO_END.search(line[:500]) for line in log.lines[-3:])
-    if (ended and counting(log.lines)) or _gets_on(failing, log):
-        return _amid(failing, log, "", migrates=False)
+def _find_interrupted_task(failing: Failing, log: Log) -> SlowStart | None:
+    tail = log.lines[-_TAIL_LINES:]
+    for pattern in (_MIGRATION, _STARTUP_TASK):
+        for line in reversed(tail):
+            if pattern.match(line):
+                return _describe_interrupted_task(failing, log, line, migrates=pattern is _MIGRATION)
+    terminated = log.previous or any(_SHUTDOWN_MESSAGE.search(line[:500]) for line in log.lines[-3:])
+    if (terminated and counting(log.lines)) or _was_making_progress(failing, log):
+        return _describe_interrupted_task(failing, log, "", migrates=False)
     return None
 
 
-def _amid(failing: Failing, log: Log, line: str, *, migrates: bool) -> SlowStart:
-    doing = f", amid its work: {gist(line, 160)}" if line else " to listen, though it gets on with its start"
+def _describe_interrupted_task(failing: Failing, log: Log, line: str, *, migrates: bool) -> SlowStart:
+    detail = (
+        f", interrupting a startup task: {gist(line, 160)}" if line else " listening, although it is making progress"
+    )
     remedy = (
-        f"Give container {failing.container.name} a startupProbe that waits for as long as that takes (periodSeconds "
-        "10 and failureThreshold 180 are half an hour): the liveness probe begins after it."
+        f"Give container {failing.container.name} a startupProbe that allows enough time (periodSeconds 10 and "
+        "failureThreshold 180 allow 30 minutes). The liveness probe starts only after it passes."
     )
     if failing.probe == "startup":
-        remedy = f"Raise failureThreshold of the startup probe of container {failing.container.name}, to half an hour."
+        remedy = (
+            f"Raise failureThreshold of the startup probe of container {failing.container.name} to allow 30 minutes."
+        )
     return SlowStart(
-        _SURE if line else _GOES_ON,
-        f"ends the container before it has started{doing}",
+        _KNOWN_REASON_CONFIDENCE if line else _PROGRESS_CONFIDENCE,
+        f"kills the container before it has started{detail}",
         remedy,
         (citing.of_log(log, line),) if line else (),
-        avoid=_AMID if migrates else _RECOVERS if stores.kind_of(failing.workload) else "a restart: it begins anew",
+        avoid=_AVOID_DURING_MIGRATION
+        if migrates
+        else _AVOID_DURING_RECOVERY
+        if stores.kind_of(failing.workload)
+        else "a restart: its progress would be lost",
         migrates=migrates,
     )
 
 
-def _gets_on(failing: Failing, log: Log) -> bool:
-    """Whether it took one step after another until it was ended."""
-    ended = fields.moment(failing.container.status, "lastState", "terminated", "finishedAt")
-    times = [at for line in islice(reversed(log.lines), _LAST) if (at := _time(line)) is not None]
-    if not log.previous or ended is None or len(times) < _STEPS:
+def _was_making_progress(failing: Failing, log: Log) -> bool:
+    """Return True if the container logged steadily until it was killed."""
+    finished_at = fields.moment(failing.container.status, "lastState", "terminated", "finishedAt")
+    times = [at for line in islice(reversed(log.lines), _TAIL_LINES) if (at := _parse_timestamp(line)) is not None]
+    if not log.previous or finished_at is None or len(times) < _MIN_PROGRESS_LINES:
         return False
-    return timedelta(0) <= ended - times[0] <= _SILENT and times[0] - times[-1] > _SILENT
+    return timedelta(0) <= finished_at - times[0] <= _MAX_SILENCE and times[0] - times[-1] > _MAX_SILENCE
 
 
-def _time(line: str) -> datetime | None:
+def _parse_timestamp(line: str) -> datetime | None:
     return time_in(line[:80].encode("utf-8", "replace"))

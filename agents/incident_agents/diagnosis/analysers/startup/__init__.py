@@ -1,4 +1,4 @@
-"""Containers that do not start: images, configuration, mounts."""
+"""Analysers for containers that do not start: images, configuration and mounts."""
 
 from incident_commander.moved import names_of
 

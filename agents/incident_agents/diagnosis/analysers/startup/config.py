@@ -1,4 +1,4 @@
-"""A ConfigMap, a Secret, or a key of one that a pod refers to is missing."""
+"""A pod references a ConfigMap, Secret or key that does not exist."""
 
 from __future__ import annotations
 
@@ -44,107 +44,107 @@ class _Missing:
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and missing thing."""
-    found: dict[tuple[str, _Missing], tuple[Workload, list[Object], str, list[Citation]]] = {}
+    """Yield a finding for each workload and missing ConfigMap, Secret or key."""
+    groups: dict[tuple[str, _Missing], tuple[Workload, list[Object], str, list[Citation]]] = {}
     for workload, pod in case.sick:
-        for missing, container, citation in list(_in_pod(case, pod)) or _by_spec(case, pod):
-            entry = found.setdefault((workload.ref, missing), (workload, [], container, []))
+        for missing, container, citation in list(_find_in_kubelet_messages(case, pod)) or _infer_from_spec(case, pod):
+            entry = groups.setdefault((workload.ref, missing), (workload, [], container, []))
             if pod not in entry[1]:
                 entry[1].append(pod)
             if len(entry[3]) < 4:
                 entry[3].append(citation)
-    for (_, missing), (workload, sick, container, citations) in found.items():
+    for (_, missing), (workload, unhealthy, container, citations) in groups.items():
         confidence, note = _confidence(case, workload, missing)
-        wrong = f"has no key {missing.key}" if missing.key else "does not exist"
+        problem = f"has no key {missing.key}" if missing.key else "does not exist"
         fact = "configMap" if missing.kind == kinds.CONFIG_MAP else "secret"
         yield of_workload(
             Cause.CONFIG_MISSING,
             workload,
-            sick,
+            unhealthy,
             container,
             confidence=confidence,
-            summary=f"{missing.kind.kind} {missing.name} {wrong}, but {workload.ref} needs it to start{note}",
+            summary=f"{missing.kind.kind} {missing.name} {problem}, but {workload.ref} needs it to start{note}",
             evidence=citations,
             facts={fact: missing.name, "key": missing.key},
         )
 
 
-def _in_pod(case: Case, pod: Object) -> Iterator[tuple[_Missing, str, Citation]]:
+def _find_in_kubelet_messages(case: Case, pod: Object) -> Iterator[tuple[_Missing, str, Citation]]:
     for container in pods.containers(pod):
         if container.waiting == "CreateContainerConfigError":
             cited = citing.of_object(pod, f"{container.path}.state.waiting.message")
-            for missing in _named(container.waiting_message, pod):
+            for missing in _parse_message(container.waiting_message, pod):
                 yield missing, container.name, cited
-            # The status keeps only the last message, and a recording may not have it: the event says it as well.
+            # The status holds only the latest message and may be incomplete, so check the events too.
             for event in case.events(pod, "Failed")[:6]:
-                for missing in _named(fields.text(event, "message"), pod):
+                for missing in _parse_message(fields.text(event, "message"), pod):
                     yield missing, container.name, citing.of_event(event)
     if pods.phase(pod) == "Pending":
         for event in case.events(pod, "FailedMount"):
-            for missing in _named(fields.text(event, "message"), pod):
+            for missing in _parse_message(fields.text(event, "message"), pod):
                 yield missing, "", citing.of_event(event)
 
 
-def _by_spec(case: Case, pod: Object) -> Iterator[tuple[_Missing, str, Citation]]:
-    """Nobody's words were kept: what a container that cannot be set up refers to, and that was not found."""
+def _infer_from_spec(case: Case, pod: Object) -> Iterator[tuple[_Missing, str, Citation]]:
+    """Yield missing objects that a waiting pod's spec references. Used when no kubelet message is available."""
     if any(c.waiting in ("ContainerCreating", "PodInitializing") for c in pods.containers(pod)):
         for n, volume in enumerate(fields.items(pod, "spec", "volumes")):
             for use in of_volume(volume):
-                if use.name not in _MADE_FOR_ALL and _not_there(case, pod, use):
+                if use.name not in _BUILT_IN_CONFIG_MAPS and _is_required_and_missing(case, pod, use):
                     yield _Missing(use.kind, use.name, ""), "", citing.of_object(pod, f"spec.volumes[{n}].{use.path}")
     for container in pods.containers(pod):
         if container.waiting != "CreateContainerConfigError":
             continue
         for use in of_environment(container.spec):
-            if _not_there(case, pod, use):
+            if _is_required_and_missing(case, pod, use):
                 cited = citing.of_object(pod, f"{container.spec_path}.{use.path}")
                 yield _Missing(use.kind, use.name, ""), container.name, cited
 
 
-_MADE_FOR_ALL = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
-"""Every namespace has them; recordings often do not."""
+_BUILT_IN_CONFIG_MAPS = frozenset({"kube-root-ca.crt", "openshift-service-ca.crt"})
+"""Created in every namespace, but often omitted from recorded evidence."""
 
 
-def _not_there(case: Case, pod: Object, use: Use) -> bool:
+def _is_required_and_missing(case: Case, pod: Object, use: Use) -> bool:
     return use.needed and lacks(case.evidence, use.kind, fields.namespace(pod), use.name)
 
 
 def absent(evidence: Evidence, namespace: str, spec: dict[str, Any]) -> Iterator[tuple[Kind, str]]:
-    """What pods of this spec cannot start without and what does not exist, as far as it may be looked for."""
+    """Yield the ConfigMaps and Secrets that the pod spec requires and that are known not to exist."""
     uses = [use for volume in fields.items(spec, "volumes") for use in of_volume(volume)]
     for container in all_containers(spec):
         uses += of_environment(container)
     for kind, name in dict.fromkeys((use.kind, use.name) for use in uses if use.needed):
-        if name not in _MADE_FOR_ALL and lacks(evidence, kind, namespace, name):
+        if name not in _BUILT_IN_CONFIG_MAPS and lacks(evidence, kind, namespace, name):
             yield kind, name
 
 
-def _named(message: str, pod: Object) -> Iterator[_Missing]:
+def _parse_message(message: str, pod: Object) -> Iterator[_Missing]:
     for match in _MISSING.finditer(message):
-        yield _Missing(_kind(match["kind"]), match["name"], "")
+        yield _Missing(_parse_kind(match["kind"]), match["name"], "")
     for match in _KEY.finditer(message):
-        yield _Missing(_kind(match["kind"]), match["name"], match["key"])
+        yield _Missing(_parse_kind(match["kind"]), match["name"], match["key"])
     mounted, volume = _MOUNTED_KEY.search(message), _VOLUME.search(message)
     if mounted is not None and volume is not None:
         source = {"config": ("configMap", "name"), "secret": ("secret", "secretName")}[mounted["kind"]]
         for spec in fields.items(pod, "spec", "volumes"):
             name = fields.text(spec, *source)
             if fields.text(spec, "name") == volume["volume"] and name:
-                yield _Missing(_kind(mounted["kind"]), name, mounted["key"])
+                yield _Missing(_parse_kind(mounted["kind"]), name, mounted["key"])
 
 
-def _kind(word: str) -> Kind:
+def _parse_kind(word: str) -> Kind:
     return kinds.SECRET if word.lower() == "secret" else kinds.CONFIG_MAP
 
 
 def _confidence(case: Case, workload: Workload, missing: _Missing) -> tuple[int, str]:
-    """Checked against the ConfigMaps themselves, and against the names of Secrets where those were recorded."""
+    """Return the confidence and a summary note after checking the collected ConfigMaps and Secret names."""
     if not case.evidence.of(missing.kind):
         return 90, ""
-    found = case.find(missing.kind, workload.namespace, missing.name)
-    if found is None:
+    obj = case.find(missing.kind, workload.namespace, missing.name)
+    if obj is None:
         return (95, "") if not missing.key else (85, "")
-    keys = fields.mapping(found, "data").keys() | fields.mapping(found, "binaryData").keys()
+    keys = fields.mapping(obj, "data").keys() | fields.mapping(obj, "binaryData").keys()
     if missing.key and missing.key not in keys:
         return 95, ""
-    return 40, " (it exists by now: the kubelet will try again)"
+    return 40, " (it now exists: the kubelet will retry)"

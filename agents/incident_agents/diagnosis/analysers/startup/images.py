@@ -1,4 +1,4 @@
-"""The image cannot be pulled: not found, not allowed, or the registry does not answer."""
+"""An image cannot be pulled: it does not exist, access is denied, or the registry is unreachable."""
 
 from __future__ import annotations
 
@@ -52,35 +52,39 @@ _REASONS = frozenset(
         "ImageInspectError",
     }
 )
-_FULL = phrases("DiskFull")
-_FAILED = ("Failed", "InspectFailed", "ErrImageNeverPull")
-_NAMED = re.compile(r'\bimage (?:tag )?"(?P<image>[^"\s]{1,512})"')
+_DISK_FULL = phrases("DiskFull")
+_FAILURE_EVENTS = ("Failed", "InspectFailed", "ErrImageNeverPull")
+_IMAGE_IN_MESSAGE = re.compile(r'\bimage (?:tag )?"(?P<image>[^"\s]{1,512})"')
 """https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/images/image_manager.go"""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and container that waits for its image."""
+    """Yield findings for each container that is waiting for its image."""
     waiting = ((w, pod, c) for w, pod in case.sick for c in pods.containers(pod) if c.waiting in _REASONS)
-    for group in grouped(waiting, lambda one: (one[0].ref, one[2].name)).values():
+    for group in grouped(waiting, lambda entry: (entry[0].ref, entry[2].name)).values():
         workload, _, container = group[0]
-        yield from _findings(case, workload, [pod for _, pod, _ in group], container)
+        yield from _build_findings(case, workload, [pod for _, pod, _ in group], container)
 
 
-def _findings(case: Case, workload: Workload, sick: list[Object], container: pods.Container) -> Iterator[Finding]:
-    pod = sick[0]
-    image = fields.text(container.spec, "image") or fields.text(container.status, "image") or _named(case, pod)
+def _build_findings(
+    case: Case, workload: Workload, unhealthy: list[Object], container: pods.Container
+) -> Iterator[Finding]:
+    pod = unhealthy[0]
+    image = (
+        fields.text(container.spec, "image") or fields.text(container.status, "image") or _image_from_events(case, pod)
+    )
     events = [
         e
-        for e in case.events(pod, *_FAILED)
+        for e in case.events(pod, *_FAILURE_EVENTS)
         if "image" in fields.text(e, "message").lower() and (not image or image in fields.text(e, "message"))
     ]
-    said = " ".join([container.waiting_message, *(fields.text(e, "message") for e in events[:4])])
-    # Names of images may hold words such as "denied": they say nothing about the answer.
-    said = said.replace(image, " ") if image else said
-    if _FULL.search(said):
-        # The registry gave it: the node is what is full. Of one that is known, the analyser of nodes tells.
+    message = " ".join([container.waiting_message, *(fields.text(e, "message") for e in events[:4])])
+    # Remove the image name, which may contain misleading keywords such as "denied".
+    message = message.replace(image, " ") if image else message
+    if _DISK_FULL.search(message):
+        # The node's disk is full. If the node is known, the node analyser reports it.
         if not fields.text(pod, "spec", "nodeName"):
-            yield _without_room(workload, sick, image, events)
+            yield _build_disk_full_finding(workload, unhealthy, image, events)
         return
     secret_missing = case.events(pod, "FailedToRetrieveImagePullSecret")
     absent = image_reference.absent_secrets(case, pod, secret_missing)
@@ -92,36 +96,41 @@ def _findings(case: Case, workload: Workload, sick: list[Object], container: pod
         evidence.append(citing.of_object(pod, f"{container.path}.state.waiting.message"))
     evidence += [citing.of_event(e) for e in events[:2] + secret_missing[:1]]
 
-    unknown = bool(secret_missing) or image_reference.without_login(case, pod, image)
-    known = _known(case, workload, pod, image, absent)
-    if asked := mirror(said):
-        known["host"] = f"mirror {asked}"
-    told = [(one, _words(one, known, said, absent)) for one in _failures(container.waiting, said, unknown=unknown)]
-    told = told or [
+    no_credentials = bool(secret_missing) or image_reference.without_login(case, pod, image)
+    placeholders = _build_placeholders(case, workload, pod, image, absent)
+    if mirror_host := mirror(message):
+        placeholders["host"] = f"mirror {mirror_host}"
+    failures = [
+        (candidate, _describe_failure(candidate, placeholders, message, absent))
+        for candidate in _classify_failure(container.waiting, message, no_credentials=no_credentials)
+    ]
+    failures = failures or [
         (
-            PullFailure("", words, cause=cause, sure=sure, problem=image_reference.problem(image)),
-            f"{_SAY[cause]}: {words}",
+            PullFailure("", description, cause=cause, sure=confidence, problem=image_reference.problem(image)),
+            f"{_INFERRED_SUMMARIES[cause]}: {description}",
         )
-        for cause, sure, words in (image_reference.guessed(case, pod, image, previous) if image else ())
+        for cause, confidence, description in (image_reference.guessed(case, pod, image, previous) if image else ())
     ]
     tail = f"; the newest revision changed it from {previous}" if changed else ""
-    back = workload.recent_rollout and workload.served is not None
-    for failure, words in told:
-        # What is wrong with the image itself is taken back with the revision that brought it.
-        remedy = "" if back and failure.cause is Cause.IMAGE_NOT_FOUND else failure.remedy.format_map(known)
-        if failure.cause is Cause.IMAGE_NOT_FOUND and (now := moved(image)):
+    can_roll_back = workload.recent_rollout and workload.served is not None
+    for failure, description in failures:
+        # A rollback fixes a bad image reference, so it needs no other advice.
+        remedy = (
+            "" if can_roll_back and failure.cause is Cause.IMAGE_NOT_FOUND else failure.remedy.format_map(placeholders)
+        )
+        if failure.cause is Cause.IMAGE_NOT_FOUND and (new_image := moved(image)):
             remedy = Remedy(
-                explanation="Its publisher moved it:",
-                action=f"name {now[:120]}, a copy in a registry of your own, or a newer image.",
+                explanation="The publisher moved this image.",
+                action=f"Use {new_image[:120]}, a copy in your own registry, or a newer image.",
             )
-        advice = advice_about(said)
+        advice = advice_about(message)
         yield of_workload(
             failure.cause,
             workload,
-            sick,
+            unhealthy,
             container.name,
             confidence=failure.sure + (5 if changed and workload.recent_rollout else 0),
-            summary=f"{f'image {image}' if image else 'the image'} of container {container.name} {words}{tail}",
+            summary=f"{f'image {image}' if image else 'the image'} of container {container.name} {description}{tail}",
             evidence=evidence,
             facts={
                 "image": image,
@@ -135,93 +144,102 @@ def _findings(case: Case, workload: Workload, sick: list[Object], container: pod
         )
 
 
-def _named(case: Case, pod: Object) -> str:
-    """The image that the kubelet's events complain of: a table of pods shows none."""
-    found = (_NAMED.search(fields.text(event, "message")) for event in case.events(pod, *_FAILED, "BackOff"))
-    return next((one["image"] for one in found if one is not None), "")
+def _image_from_events(case: Case, pod: Object) -> str:
+    """Return the image named in the kubelet's events. kubectl table output does not include images."""
+    matches = (
+        _IMAGE_IN_MESSAGE.search(fields.text(event, "message"))
+        for event in case.events(pod, *_FAILURE_EVENTS, "BackOff")
+    )
+    return next((match["image"] for match in matches if match is not None), "")
 
 
-def _without_room(workload: Workload, sick: list[Object], image: str, events: list[Object]) -> Finding:
-    name = fields.name(sick[0])
+def _build_disk_full_finding(workload: Workload, unhealthy: list[Object], image: str, events: list[Object]) -> Finding:
+    name = fields.name(unhealthy[0])
     return of_workload(
         Cause.NODE_PRESSURE,
         workload,
-        sick,
+        unhealthy,
         confidence=80,
-        summary=f"the disk on which the node of pod {name} keeps images has no room for {image or 'its image'}",
+        summary=f"the node of pod {name} does not have enough disk space for {image or 'its image'}",
         evidence=[citing.of_event(event) for event in events[:2]],
         facts={
             "reason": "NoSpaceLeft",
             "condition": "DiskPressure",
             "remedy": "Free space on its node (crictl rmi --prune removes unused images), or give it a larger disk. "
-            f"Which node it is: kubectl get pod {name} -n {workload.namespace} -o wide",
+            f"To find the node: kubectl get pod {name} -n {workload.namespace} -o wide",
         },
     )
 
 
-_SAY = {
+_INFERRED_SUMMARIES = {
     Cause.IMAGE_NOT_FOUND: "does not exist in its registry",
-    Cause.IMAGE_PULL_UNAUTHORIZED: "may not be pulled: the registry wants other credentials",
-    Cause.IMAGE_REGISTRY_UNREACHABLE: "cannot be pulled: its registry does not answer",
+    Cause.IMAGE_PULL_UNAUTHORIZED: "cannot be pulled: the registry denied access",
+    Cause.IMAGE_REGISTRY_UNREACHABLE: "cannot be pulled: its registry is unreachable",
 }
-"""Of what is only guessed."""
+"""Summary clauses for causes that are inferred without the registry's response."""
 
 
-def _failures(reason: str, said: str, *, unknown: bool) -> list[PullFailure]:
-    """What the registry said may mean, the likeliest first; nothing when its words were not kept.
+def _classify_failure(reason: str, message: str, *, no_credentials: bool) -> list[PullFailure]:
+    """Return the possible failures for a pull error, most likely first. Empty if the error text is unavailable.
 
-    ``unknown``: the pod has no login for the registry, or names a Secret that is missing.
+    ``no_credentials`` means that the pod has no pull Secret for the registry or references a missing one.
     """
     if reason in OF_KUBELET:
         return [OF_KUBELET[reason]]
-    found = failure_of(said)
-    if unknown and (found is None or found in (AMBIGUOUS, REFUSED)):
-        return [replace(REFUSED, sure=70 if found is None else 90)]
-    if found is AMBIGUOUS:
+    failure = failure_of(message)
+    if no_credentials and (failure is None or failure in (AMBIGUOUS, REFUSED)):
+        return [replace(REFUSED, sure=70 if failure is None else 90)]
+    if failure is AMBIGUOUS:
         return [AMBIGUOUS, replace(REFUSED, sure=58)]
-    return [found] if found is not None else []  # only "Back-off pulling image": the reason is in an event that is gone
+    return [failure] if failure is not None else []  # only "Back-off pulling image" remains
 
 
-def _words(failure: PullFailure, known: dict[str, str], said: str, absent: list[str]) -> str:
+def _describe_failure(failure: PullFailure, placeholders: dict[str, str], message: str, absent: list[str]) -> str:
     if absent and failure.cause is Cause.IMAGE_PULL_UNAUTHORIZED and failure.remedy == "{login}":
         return (
-            f"may not be pulled without a login, and its pull Secret {' or '.join(absent)} does not exist in its "
-            f"namespace{known['elsewhere']}"
+            f"cannot be pulled without credentials, and its pull Secret {' or '.join(absent)} does not exist in its "
+            f"namespace{placeholders['elsewhere']}"
         )
-    asked = f"; the node asked {known['host']}" if failure in NETWORK and mirror(said) else ""
-    near = f"; other images come from {known['near']}" if failure.reason == "DNSFailure" and known["near"] else ""
-    return f"{failure.words}{asked}{near}"
+    mirror_note = f"; the node used {placeholders['host']}" if failure in NETWORK and mirror(message) else ""
+    similar_host_note = (
+        f"; other images come from {placeholders['near']}"
+        if failure.reason == "DNSFailure" and placeholders["near"]
+        else ""
+    )
+    return f"{failure.words}{mirror_note}{similar_host_note}"
 
 
-def _known(case: Case, workload: Workload, pod: Object, image: str, absent: list[str]) -> dict[str, str]:
-    """What advice refers to. ``absent``: its pull Secrets that do not exist."""
+def _build_placeholders(case: Case, workload: Workload, pod: Object, image: str, absent: list[str]) -> dict[str, str]:
+    """Return the placeholder values for advice. ``absent`` lists the pod's missing pull Secrets."""
     reference = image_reference.parsed(image)
     node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
     secrets = " or ".join(image_reference.pull_secrets(pod))
     login = Remedy(
-        f"Give it one: a Secret for {reference.host} in the imagePullSecrets of {workload.short}.",
+        f"Add a Secret for {reference.host} to the imagePullSecrets of {workload.short}.",
         target=workload.short,
     )
     if image_reference.logged_in_by_node(case, pod, image):
         login = (
-            f"Renew the credentials by which the nodes log in to {reference.host} (their cloud identity, a service "
-            "principal): other pods pull from there without a Secret."
+            f"Renew the nodes' credentials for {reference.host} (their cloud identity or service principal): other "
+            "pods pull from it without a Secret."
         )
     if secrets:
-        login = f"Correct the login for {reference.host} in pull Secret {secrets}."
-    places = image_reference.holders(case, absent[0]) if absent else []
+        login = f"Correct the credentials for {reference.host} in pull Secret {secrets}."
+    namespaces = image_reference.holders(case, absent[0]) if absent else []
     if absent:
-        how = f"as a copy of that in {places[0]}" if places else f"with a login for {reference.host}"
-        login = f"Create pull Secret {absent[0]} in namespace {workload.namespace}, {how}."
+        contents = (
+            f"as a copy of the one in {namespaces[0]}" if namespaces else f"with credentials for {reference.host}"
+        )
+        login = f"Create pull Secret {absent[0]} in namespace {workload.namespace}, {contents}."
     hosts = [host for host in image_reference.registries(case) if host != reference.host]
     return {
         "image": image,
         "host": reference.host,
         "near": nearest(reference.host, hosts),
         "node": f"node {fields.name(node)}" if node is not None else "the node",
-        "platform": fields.text(node, "metadata", "labels", "kubernetes.io/arch") or "the platform of the node",
-        "token": f"the token in pull Secret {secrets}" if secrets else "the token of the nodes",
+        "platform": fields.text(node, "metadata", "labels", "kubernetes.io/arch") or "the node's platform",
+        "token": f"the token in pull Secret {secrets}" if secrets else "the nodes' token",
         "login": login,
-        "elsewhere": f"; namespace {' and '.join(places[:3])} has one of that name" if places else "",
+        "elsewhere": f"; namespace {' and '.join(namespaces[:3])} has one of that name" if namespaces else "",
         "corrected": image.lower() if image != image.lower() else "HOST/NAME:TAG, in lower case",
     }

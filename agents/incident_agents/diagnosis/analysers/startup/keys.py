@@ -1,4 +1,4 @@
-"""A program ends for want of a variable or a file that a ConfigMap or a Secret of its pod should hold."""
+"""An application exits because a ConfigMap or Secret lacks a variable or file that it needs."""
 
 from __future__ import annotations
 
@@ -27,15 +27,15 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.CONFIG_MAP,), logs=True),
 )
 
-_UNSET, _ABSENT = phrases("VariableMissing"), phrases("FileMissing")
-_UPPER = re.compile(r"[A-Z][A-Z0-9]*_[A-Z0-9_]{1,80}")
+_VARIABLE_MISSING, _FILE_MISSING = phrases("VariableMissing"), phrases("FileMissing")
+_ENV_VAR_NAME = re.compile(r"[A-Z][A-Z0-9]*_[A-Z0-9_]{1,80}")
 _PATH = re.compile(r"(?<![\w.])/[\w.@%+-]{1,80}(?:/[\w.@%+-]{1,80}){0,12}")
 _KINDS = {"ConfigMap": ("configMap", kinds.CONFIG_MAP), "Secret": ("secret", kinds.SECRET)}
 
 
 @dataclass(frozen=True, slots=True)
 class _Source:
-    """A ConfigMap or a Secret of a pod. ``names``: of its variables or files; None where they were not read."""
+    """A ConfigMap or Secret used by a pod. ``names`` holds its variable or file names, or None if not collected."""
 
     kind: str
     name: str
@@ -43,115 +43,124 @@ class _Source:
 
 
 @dataclass(frozen=True, slots=True)
-class _Wanted:
-    """What a container ends without, who should have it, and what shows that."""
+class _MissingKey:
+    """A missing file or variable, the sources that should provide it, and the evidence."""
 
     what: str
     sources: Sequence[_Source]
     evidence: Sequence[Citation]
     mounted_at: str = ""
-    """Where a ``subPath`` asks for it, and not the program."""
+    """The mount path, if a ``subPath`` rather than the application refers to the key."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload and container."""
-    done: set[tuple[str, str]] = set()
+    """Yield a finding for each failed container that lacks a ConfigMap or Secret key."""
+    reported: set[tuple[str, str]] = set()
     for workload, pod in case.sick:
         for container in pods.containers(pod):
-            if (workload.ref, container.name) in done or container.ready or not _failed(container):
+            if (workload.ref, container.name) in reported or container.ready or not _has_failed(container):
                 continue
-            wanted = next((one for look in (_part, _file, _variable) for one in look(case, pod, container)), None)
-            if wanted is not None:
-                done.add((workload.ref, container.name))
-                yield _finding(workload, pod, container, wanted)
+            missing = next(
+                (
+                    key
+                    for check in (_check_subpaths, _check_files, _check_variables)
+                    for key in check(case, pod, container)
+                ),
+                None,
+            )
+            if missing is not None:
+                reported.add((workload.ref, container.name))
+                yield _build_finding(workload, pod, container, missing)
 
 
-def _failed(container: pods.Container) -> bool:
-    """Whether it ended, and not for having done its work."""
-    _, ended = container.termination() or ("", {})
-    return bool(ended) and fields.integer(ended, "exitCode") != 0
+def _has_failed(container: pods.Container) -> bool:
+    """Return True if the container terminated with a non-zero exit code."""
+    _, terminated = container.termination() or ("", {})
+    return bool(terminated) and fields.integer(terminated, "exitCode") != 0
 
 
-def _part(case: Case, pod: Object, container: pods.Container) -> Iterator[_Wanted]:
-    """A ``subPath`` that is no key: the kubelet mounts an empty folder where the program expects a file."""
+def _check_subpaths(case: Case, pod: Object, container: pods.Container) -> Iterator[_MissingKey]:
+    """Yield each ``subPath`` that matches no key. The kubelet then mounts an empty directory instead of a file."""
     for n, mount in enumerate(fields.items(container.spec, "volumeMounts")):
-        sources, part = _mounted(case, pod, mount), fields.text(mount, "subPath")
-        if part and sources and all(s.names is not None and part not in s.names for s in sources):
-            said = last_said(case, pod, container.name, _ABSENT)
+        sources, sub_path = _mount_sources(case, pod, mount), fields.text(mount, "subPath")
+        if sub_path and sources and all(s.names is not None and sub_path not in s.names for s in sources):
+            error = last_said(case, pod, container.name, _FILE_MISSING)
             cited = citing.of_object(pod, f"{container.spec_path}.volumeMounts[{n}].subPath")
-            yield _Wanted(
-                f"file {part}",
+            yield _MissingKey(
+                f"file {sub_path}",
                 sources,
-                [*([citing.of_log(*said)] if said else []), cited],
+                [*([citing.of_log(*error)] if error else []), cited],
                 fields.text(mount, "mountPath"),
             )
 
 
-def _file(case: Case, pod: Object, container: pods.Container) -> Iterator[_Wanted]:
-    said = last_said(case, pod, container.name, _ABSENT)
-    paths = [match[0] for match in _PATH.finditer(said[1][:SEARCHED])] if said is not None else []
+def _check_files(case: Case, pod: Object, container: pods.Container) -> Iterator[_MissingKey]:
+    error = last_said(case, pod, container.name, _FILE_MISSING)
+    paths = [match[0] for match in _PATH.finditer(error[1][:SEARCHED])] if error is not None else []
     for n, mount in enumerate(fields.items(container.spec, "volumeMounts")):
-        at = f"{fields.text(mount, 'mountPath').rstrip('/')}/"
-        file = next((path.removeprefix(at) for path in paths if path.startswith(at)), "")
-        sources = _mounted(case, pod, mount) if file else []
-        if said is not None and sources and not any(file in (s.names or ()) for s in sources):
+        directory = f"{fields.text(mount, 'mountPath').rstrip('/')}/"
+        file = next((path.removeprefix(directory) for path in paths if path.startswith(directory)), "")
+        sources = _mount_sources(case, pod, mount) if file else []
+        if error is not None and sources and not any(file in (s.names or ()) for s in sources):
             cited = citing.of_object(pod, f"{container.spec_path}.volumeMounts[{n}].mountPath")
-            yield _Wanted(f"file {file}", sources, [citing.of_log(*said), cited])
+            yield _MissingKey(f"file {file}", sources, [citing.of_log(*error), cited])
 
 
-def _variable(case: Case, pod: Object, container: pods.Container) -> Iterator[_Wanted]:
-    said = last_said(case, pod, container.name, _UNSET)
-    match = _UNSET.match(said[1]) if said is not None else None
+def _check_variables(case: Case, pod: Object, container: pods.Container) -> Iterator[_MissingKey]:
+    error = last_said(case, pod, container.name, _VARIABLE_MISSING)
+    match = _VARIABLE_MISSING.match(error[1]) if error is not None else None
     name = next((text for text in match.groups() if text), "") if match is not None else ""
-    given = fields.items(container.spec, "envFrom")
-    sources = [source for each in given for source in _sources(case, pod, each, "Ref")]
-    if said is not None and _UPPER.fullmatch(name) and sources and not has_variable(case, pod, container, name):
+    env_from = fields.items(container.spec, "envFrom")
+    sources = [source for entry in env_from for source in _resolve_sources(case, pod, entry, "Ref")]
+    if error is not None and _ENV_VAR_NAME.fullmatch(name) and sources and not has_variable(case, pod, container, name):
         cited = citing.of_object(pod, f"{container.spec_path}.envFrom")
-        yield _Wanted(f"variable {name}", sources, [citing.of_log(*said), cited])
+        yield _MissingKey(f"variable {name}", sources, [citing.of_log(*error), cited])
 
 
 def has_variable(case: Case, pod: Object, container: pods.Container, name: str) -> bool:
-    """Whether a container is known to have a variable; of a property such as ``stock.url`` the one that sets it."""
-    wanted = {name, re.sub(r"\W", "_", name).upper()}
-    found = {fields.text(variable, "name") for variable in fields.items(container.spec, "env")}
-    for each in fields.items(container.spec, "envFrom"):
-        names = (one for source in _sources(case, pod, each, "Ref") for one in source.names or ())
-        found |= {f"{fields.text(each, 'prefix')}{one}" for one in names}
-    return not wanted.isdisjoint(found)
+    """Return True if the container is known to have the variable. A property like ``stock.url`` matches STOCK_URL."""
+    spellings = {name, re.sub(r"\W", "_", name).upper()}
+    defined = {fields.text(variable, "name") for variable in fields.items(container.spec, "env")}
+    for entry in fields.items(container.spec, "envFrom"):
+        names = (key for source in _resolve_sources(case, pod, entry, "Ref") for key in source.names or ())
+        defined |= {f"{fields.text(entry, 'prefix')}{key}" for key in names}
+    return not spellings.isdisjoint(defined)
 
 
-def _mounted(case: Case, pod: Object, mount: dict[str, Any]) -> list[_Source]:
-    """Whose keys are its files; nobody's, when it is another kind of volume."""
-    named = fields.text(mount, "name")
-    volume = next((v for v in fields.items(pod, "spec", "volumes") if fields.text(v, "name") == named), {})
+def _mount_sources(case: Case, pod: Object, mount: dict[str, Any]) -> list[_Source]:
+    """Return the ConfigMaps and Secrets behind a mount. Empty for other volume types."""
+    volume_name = fields.text(mount, "name")
+    volume = next((v for v in fields.items(pod, "spec", "volumes") if fields.text(v, "name") == volume_name), {})
     projected = fields.items(volume, "projected", "sources")
-    return [source for each in (volume, *projected) for source in _sources(case, pod, each)]
+    return [source for entry in (volume, *projected) for source in _resolve_sources(case, pod, entry)]
 
 
-def _sources(case: Case, pod: Object, holder: dict[str, Any], suffix: str = "") -> Iterator[_Source]:
+def _resolve_sources(case: Case, pod: Object, entry: dict[str, Any], suffix: str = "") -> Iterator[_Source]:
     for label, (field, kind) in _KINDS.items():
-        spec = fields.mapping(holder, f"{field}{suffix}")
+        spec = fields.mapping(entry, f"{field}{suffix}")
         name = fields.text(spec, "name") or fields.text(spec, "secretName")
         if not name:
             continue
-        found = case.find(kind, fields.namespace(pod), name)
-        names = [*fields.mapping(found, "data"), *fields.mapping(found, "binaryData")] if found is not None else None
-        chosen = [fields.text(item, "path") for item in fields.items(spec, "items")]
-        yield _Source(label, name, frozenset(chosen or names) if names is not None else None)
+        obj = case.find(kind, fields.namespace(pod), name)
+        names = [*fields.mapping(obj, "data"), *fields.mapping(obj, "binaryData")] if obj is not None else None
+        item_paths = [fields.text(item, "path") for item in fields.items(spec, "items")]
+        yield _Source(label, name, frozenset(item_paths or names) if names is not None else None)
 
 
-def _finding(workload: Workload, pod: Object, container: pods.Container, wanted: _Wanted) -> Finding:
-    source = next((s for s in wanted.sources if s.names is not None), wanted.sources[0])
-    key = wanted.what.partition(" ")[2]
-    near = get_close_matches(key, source.names or (), 1)
-    sure = all(s.names is not None for s in wanted.sources)
-    has = f"has {near[0]} instead" if near else "does not have it" if source.names is not None else "should have it"
+def _build_finding(workload: Workload, pod: Object, container: pods.Container, missing: _MissingKey) -> Finding:
+    source = next((s for s in missing.sources if s.names is not None), missing.sources[0])
+    key = missing.what.partition(" ")[2]
+    similar = get_close_matches(key, source.names or (), 1)
+    all_collected = all(s.names is not None for s in missing.sources)
+    detail = (
+        f"has {similar[0]} instead" if similar else "does not have it" if source.names is not None else "should have it"
+    )
     remedy = ""
-    if wanted.mounted_at:
-        has = f"{has}, so that its subPath mounts an empty folder at {wanted.mounted_at}"
+    if missing.mounted_at:
+        detail = f"{detail}, so its subPath mounts an empty directory at {missing.mounted_at}"
         remedy = (
-            f"Change the subPath of its mount from {key} to {near[0]}, the key that {source.kind} {source.name} has."
-            if near
+            f"Change the subPath of its mount from {key} to {similar[0]}, the key that {source.kind} {source.name} has."
+            if similar
             else Remedy(
                 f"Add the key {key} to {source.kind} {source.name}, or correct the subPath; then replace the pods.",
                 target=f"{source.kind}/{source.name}",
@@ -162,8 +171,10 @@ def _finding(workload: Workload, pod: Object, container: pods.Container, wanted:
         workload,
         [pod],
         container.name,
-        confidence=88 if sure else 74,
-        summary=f"container {container.name} ends without the {wanted.what}: {source.kind} {source.name} {has}",
-        evidence=[*wanted.evidence, citing.of_object(pod, f"{container.path}.restartCount")],
+        confidence=88 if all_collected else 74,
+        summary=(
+            f"container {container.name} exits because {missing.what} is missing: {source.kind} {source.name} {detail}"
+        ),
+        evidence=[*missing.evidence, citing.of_object(pod, f"{container.path}.restartCount")],
         facts={_KINDS[source.kind][0]: source.name, "key": key, "remedy": remedy},
     )

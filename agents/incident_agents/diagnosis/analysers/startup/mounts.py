@@ -1,4 +1,4 @@
-"""A pod has a node, but a volume of it cannot be attached or mounted there."""
+"""A pod is scheduled, but one of its volumes cannot be attached or mounted."""
 
 from __future__ import annotations
 
@@ -33,18 +33,18 @@ QUESTION = Question(
     needs=Needs(events=True),
 )
 
-_CONFIG = re.compile(r"(?:configmap|secret) \S+ not found|non-existent (?:config|secret) key", re.IGNORECASE)
-_CACHE = re.compile(r"failed to sync (?:configmap|secret) cache")
-_SUMMARY = re.compile(r"Unable to attach or mount volumes")
-"""The kubelet's own sum of it: another event says why, if it is known."""
-_LATE = timedelta(minutes=2)
-"""The kubelet gives up an attempt after as long, and tries again."""
+_CONFIG_MISSING = re.compile(r"(?:configmap|secret) \S+ not found|non-existent (?:config|secret) key", re.IGNORECASE)
+_CACHE_SYNC_FAILED = re.compile(r"failed to sync (?:configmap|secret) cache")
+_GENERIC_MOUNT_ERROR = re.compile(r"Unable to attach or mount volumes")
+"""The kubelet's generic message. The specific reason, if known, is in another event."""
+_MOUNT_TIMEOUT = timedelta(minutes=2)
+"""The kubelet abandons a mount attempt after this time and retries."""
 _VOLUME = re.compile(r'volume "(?P<volume>[^"]{1,253})"|volumes=\[(?P<list>[^\]\s]{1,253})')
 _PREFIXES = re.compile(r'Output: |desc = |for volume "[^"]{1,253}" ?:? ')
-"""What stands before the words of whoever failed."""
+"""Prefixes that precede the underlying error in a kubelet message."""
 _DENIED = phrases("PermissionDenied", "Forbidden")
 
-_OWNED = "VolumePermissionChangeInProgress"
+_OWNERSHIP_EVENT = "VolumePermissionChangeInProgress"
 _ALL_NODES = "the nodes"
 """Replaced by the node name in advice when only one node is affected."""
 _FAILURES = (
@@ -52,328 +52,352 @@ _FAILURES = (
         "MultiAttach",
         "it is still attached to another node",
         Remedy(
-            explanation="A Deployment whose volume serves one node needs strategy Recreate:",
-            action="its old pod waits for the new one. Else wait until the pod that has it has ended.",
+            explanation="A Deployment with a ReadWriteOnce volume needs strategy Recreate.",
+            action=(
+                "Set it so that the old pod does not wait for the new one, or wait until the pod using the volume "
+                "has terminated."
+            ),
         ),
     ),
     Failure(
         "VolumeDriverMissing",
         "its driver {driver} is not registered on {node}",
         # https://github.com/democratic-csi/democratic-csi/issues/15
-        "See whether the DaemonSet of driver {driver} has a working pod on {node}. If so, give it the kubelet's real "
-        "folder (--root-dir; on MicroK8s not /var/lib/kubelet), and restart it.",
+        "Check that the DaemonSet of driver {driver} has a healthy pod on {node}. If so, configure it with the "
+        "kubelet's --root-dir (on MicroK8s not /var/lib/kubelet) and restart it.",
     ),
     Failure(
         "SecretProviderMissing",
         "SecretProviderClass {provider} does not exist",
         Remedy(
-            "Create SecretProviderClass {provider} in the namespace of the pod, or correct its name there.",
+            "Create SecretProviderClass {provider} in the pod's namespace, or correct the name in the pod spec.",
             target="SecretProviderClass/{provider}",
             creates_target=True,
         ),
     ),
     Failure(
         "SecretStoreRefused",
-        "the secret store does not give out what is to be mounted",
-        "Check in the store that the secret exists, and that the pod's ServiceAccount may read it.",
+        "the secret store does not return the requested secret",
+        "Check that the secret exists in the store and that the pod's ServiceAccount has permission to read it.",
     ),
     Failure(
         "AttachmentsUsedUp",
-        "{node} has as many volumes as its machine can take",
-        "Cordon {node} and delete the pod: it finds another node. The driver's limit of volumes a node is too high.",
+        "{node} has reached its volume attachment limit",
+        "Cordon {node} and delete the pod to reschedule it. The driver's per-node volume limit is set too high.",
     ),
     Failure(
         "VolumeHeldElsewhere",
-        "another machine still has it",
-        "See which machine has the disk, and detach it there once nothing writes to it any more.",
+        "it is still attached to another machine",
+        "Find the machine that the disk is attached to, and detach it once nothing is writing to it.",
     ),
     Failure(
         "OwnershipChanging",
-        "the kubelet gives each of its files to the pod's fsGroup first, which takes long with so many",
-        "Let it finish; then set fsGroupChangePolicy: OnRootMismatch in the pod's securityContext, which spares it the "
-        "next time.",
+        "the kubelet is changing its file ownership to the pod's fsGroup, which is slow with many files",
+        "Let it finish, then set fsGroupChangePolicy: OnRootMismatch in the pod's securityContext to skip this next "
+        "time.",
     ),
     Failure(
         "VolumeDriverBusy",
         "its driver is still busy with an earlier attempt",
-        "Wait some minutes; if it goes on, restart the driver's pod on {node}, and look at the storage behind it.",
+        "Wait a few minutes. If the error persists, restart the driver's pod on {node} and check the storage backend.",
     ),
     Failure(
         "DeviceBusy",
-        "another program on {node} has taken the device, mostly multipathd",
-        "See on {node} who has it (lsblk): if multipathd does, let it leave these devices alone (blacklist in "
-        "/etc/multipath.conf), and restart it: systemctl restart multipathd",
+        "another process on {node}, usually multipathd, holds the device",
+        "Check what holds the device on {node} (lsblk). If it is multipathd, add these devices to the blacklist in "
+        "/etc/multipath.conf and restart it: systemctl restart multipathd",
     ),
     Failure(
         "ExportRefused",
         "the file server does not let {node} mount it",
-        "Permit the address of {node} in the exports of the file server.",
+        "Allow the address of {node} in the file server's exports.",
     ),
     Failure(
         "ExportMissing",
-        "the path that it names is not there, or is something else",
-        "Create the path at the file server, or correct it in the volume.",
+        "its path does not exist or has the wrong type",
+        "Create the path on the file server, or correct it in the volume.",
     ),
     Failure(
         "HostSocketMissing",
         "{node} has no socket {path}",
-        "Name in hostPath a socket that {node} has, or start the program that makes this one. Nodes with another "
-        "runtime have another socket (containerd: /run/containerd/containerd.sock, without Docker's API).",
+        "Set hostPath to a socket that exists on {node}, or start the service that creates it. Each runtime has its "
+        "own socket (containerd: /run/containerd/containerd.sock, without Docker's API).",
     ),
     Failure(
         "HostPathMissing",
-        "{path} is not on {node}, or is something else there",
-        "Create {path} on {node}, or correct path and type of the hostPath volume, or keep the pod on nodes that have "
-        "it.",
+        "{path} does not exist on {node} or has the wrong type",
+        "Create {path} on {node}, correct the hostPath volume's path and type, or restrict the pod to nodes that "
+        "have it.",
     ),
     Failure(
         "MountHelperMissing",
         "{node} has no client for its file system",
-        f"Install the client on {_ALL_NODES}: nfs-common or nfs-utils, cifs-utils, or what the file system is.",
+        f"Install the client on {_ALL_NODES}: nfs-common or nfs-utils, cifs-utils, or the equivalent package.",
     ),
     Failure(
         "FileSystemDamaged",
-        "its file system is damaged, and was not repaired by itself",
-        "Scale the workload to zero, take a snapshot of the disk, and run fsck on it by hand.",
+        "its file system is corrupt and could not be repaired automatically",
+        "Scale the workload to zero, take a snapshot of the disk, and run fsck on it manually.",
     ),
     Failure(
         "FileSystemStrange",
-        "the disk does not hold the file system that is expected, or a damaged one",
+        "the disk has an unexpected or corrupt file system",
         "Compare fsType of the volume with what is on the disk (blkid). Do not format it: it may hold data.",
     ),
     Failure(
         "VolumeGone",
-        "the disk behind it does not exist any more",
-        "Restore the disk from a snapshot. Only if its data is not needed, delete claim and volume for an empty one.",
+        "the underlying disk no longer exists",
+        "Restore the disk from a snapshot. Only if the data is not needed, delete the claim and volume to provision "
+        "an empty one.",
     ),
     Failure(
         "Timeout",
-        "{storage} does not answer in time",
-        "Look at {storage}: can {node} reach it?",
+        "{storage} does not respond in time",
+        "Check that {storage} is healthy and reachable from {node}.",
     ),
     *(
-        Failure(reason, "{node} does not reach its storage", "Check the network from {node} to the file server.")
+        Failure(reason, "{node} cannot reach its storage", "Check the network from {node} to the file server.")
         for reason in ("ConnectionRefused", "NetworkUnreachable", "DNSFailure")
     ),
     Failure(
         "StorageFull",
-        "its storage has no room for it",
-        "Make room there: delete volumes that nobody uses any more (what they were promised counts in full), add a "
-        "disk, or ask for a smaller volume.",
+        "the storage backend has insufficient capacity",
+        "Delete unused volumes (their full provisioned size is reserved), add a disk, or request a smaller volume.",
     ),
 )
-"""In the order in which they decide, where a message tells of several."""
+"""In order of precedence, for messages that match several failures."""
 
 
-_OF_NODE = ("MountHelperMissing",)
-"""What a node lacks: where others have it, they are no matter of the volume."""
-_MAYBE_HELD = ("MultiAttach", "VolumeHeldElsewhere", "VolumeDriverBusy", "Timeout")
-"""With these another node may still have the volume."""
-_NOT_STARTED = "a search in the program: it has not even started"
+_NODE_SPECIFIC_REASONS = ("MountHelperMissing",)
+"""Failures attributed to the node rather than the volume if other nodes can mount it."""
+_POSSIBLY_ATTACHED_REASONS = ("MultiAttach", "VolumeHeldElsewhere", "VolumeDriverBusy", "Timeout")
+"""Failures for which the volume may still be attached to another node."""
+_AVOID_DEBUGGING_APP = "debugging the application: it has not started yet"
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload, and one for each node that alone lacks what its volumes need."""
-    done: set[str] = set()
-    yield from _lacking(case)
+    """Yield a finding for each workload with a mount failure, and for a node that alone lacks a mount helper."""
+    reported: set[str] = set()
+    yield from _check_nodes(case)
     for workload, pod in case.sick:
-        if workload.ref not in done and waits_for_start(pod) and (found := _finding(case, workload, pod)) is not None:
-            done.add(workload.ref)
-            yield found
+        if (
+            workload.ref not in reported
+            and waits_for_start(pod)
+            and (finding := _check_pod(case, workload, pod)) is not None
+        ):
+            reported.add(workload.ref)
+            yield finding
 
 
-def _lacking(case: Case) -> Iterator[Finding]:
-    """Of a node that cannot mount what others can."""
+def _check_nodes(case: Case) -> Iterator[Finding]:
+    """Yield a finding if a single node cannot mount a volume that another node can."""
     waiting = [(pod, e) for _, pod in case.sick if waits_for_start(pod) for e in case.events(pod, "FailedMount")]
-    told = [(pod, e, recognised(fields.text(e, "message"), _FAILURES)) for pod, e in waiting]
-    lacking = [(pod, event, f[0]) for pod, event, f in told if f is not None and f[0].reason in _OF_NODE]
-    for name, said in grouped(lacking, lambda one: fields.text(one[0], "spec", "nodeName")).items():
-        pod, event, failure = said[0]
-        elsewhere = _mounting(case, pod, name)
-        if not name or elsewhere is None or len({fields.text(p, "spec", "nodeName") for p, *_ in lacking}) > 1:
+    classified = [(pod, e, recognised(fields.text(e, "message"), _FAILURES)) for pod, e in waiting]
+    node_failures = [
+        (pod, event, f[0]) for pod, event, f in classified if f is not None and f[0].reason in _NODE_SPECIFIC_REASONS
+    ]
+    for name, failures in grouped(node_failures, lambda entry: fields.text(entry[0], "spec", "nodeName")).items():
+        pod, event, failure = failures[0]
+        peer = _find_ready_peer(case, pod, name)
+        if not name or peer is None or len({fields.text(p, "spec", "nodeName") for p, *_ in node_failures}) > 1:
             continue
         node = case.find(kinds.NODE, "", name) or {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}}
-        words = failure.words.format(node=f"node {name}")
+        problem = failure.words.format(node=f"node {name}")
         yield of_object(
             Cause.NODE_FAULTY,
             node,
-            confidence=_LACKING,
+            confidence=_NODE_CONFIDENCE,
             summary=(
-                f"{words}, while node {fields.text(elsewhere, 'spec', 'nodeName')} mounts the same volume: "
+                f"{problem}, while node {fields.text(peer, 'spec', 'nodeName')} mounts the same volume: "
                 f"{clean_line(_PREFIXES.split(fields.text(event, 'message'))[-1])}"
             ),
-            evidence=[*(citing.of_event(e) for _, e, _ in said[:3]), citing.of_object(elsewhere, "spec.nodeName")],
+            evidence=[*(citing.of_event(e) for _, e, _ in failures[:3]), citing.of_object(peer, "spec.nodeName")],
             facts={
                 "node": name,
                 "reason": failure.reason,
                 "remedy": f"{failure.remedy.replace(_ALL_NODES, name)} Until then: kubectl cordon {name}",
             },
-            about=[thing for p, *_ in said for thing in (p, case.workload_of(p))],
+            about=[affected for p, *_ in failures for affected in (p, case.workload_of(p))],
         )
 
 
-_LACKING = 90
+_NODE_CONFIDENCE = 90
 
 
-def _mounting(case: Case, pod: Object, node: str) -> Object | None:
-    """A pod that runs on another node with one of its claims, or of its workload."""
-    claims, own = {*claims_of(pod)}, case.workload_of(pod)
+def _find_ready_peer(case: Case, pod: Object, node: str) -> Object | None:
+    """Return a ready pod on another node that shares a claim or workload with this pod."""
+    claims, workload = {*claims_of(pod)}, case.workload_of(pod)
     running = (p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == fields.namespace(pod) and pods.ready(p))
     others = (p for p in running if fields.text(p, "spec", "nodeName") not in ("", node))
-    return next((p for p in others if claims & {*claims_of(p)} or (own and case.workload_of(p) is own)), None)
+    return next((p for p in others if claims & {*claims_of(p)} or (workload and case.workload_of(p) is workload)), None)
 
 
-def _finding(case: Case, workload: Workload, pod: Object) -> Finding | None:
-    events = case.events(pod, "FailedMount", "FailedAttachVolume", "FailedMapVolume", "VolumeResizeFailed", _OWNED)
-    if any(_CONFIG.search(fields.text(e, "message")) for e in events):
-        events = [e for e in events if not _SUMMARY.match(fields.text(e, "message"))]
-    events = [e for e in events if not _CONFIG.search(said := fields.text(e, "message")) and not _CACHE.search(said)]
-    events.sort(key=lambda e: _SUMMARY.match(fields.text(e, "message")) is not None)
+def _check_pod(case: Case, workload: Workload, pod: Object) -> Finding | None:
+    events = case.events(
+        pod, "FailedMount", "FailedAttachVolume", "FailedMapVolume", "VolumeResizeFailed", _OWNERSHIP_EVENT
+    )
+    if any(_CONFIG_MISSING.search(fields.text(e, "message")) for e in events):
+        events = [e for e in events if not _GENERIC_MOUNT_ERROR.match(fields.text(e, "message"))]
+    events = [
+        e
+        for e in events
+        if not _CONFIG_MISSING.search(raw_message := fields.text(e, "message"))
+        and not _CACHE_SYNC_FAILED.search(raw_message)
+    ]
+    events.sort(key=lambda e: _GENERIC_MOUNT_ERROR.match(fields.text(e, "message")) is not None)
     if not events:
         return None
-    said = fields.text(events[0], "message")
-    made = fields.created(pod)
-    vague = _SUMMARY.match(said) is not None
-    if vague and made is not None and case.now - made < _LATE:
+    raw_message = fields.text(events[0], "message")
+    created_at = fields.created(pod)
+    generic = _GENERIC_MOUNT_ERROR.match(raw_message) is not None
+    if generic and created_at is not None and case.now - created_at < _MOUNT_TIMEOUT:
         return None
-    message, named = clean_line(said), _VOLUME.search(said)
-    volume = (named["volume"] or named["list"] or "") if named is not None else ""
-    claim = _claim(case, pod, volume)
-    failure, told = recognised(said, _FAILURES) or (None, {})
+    message, volume_match = clean_line(raw_message), _VOLUME.search(raw_message)
+    volume = (volume_match["volume"] or volume_match["list"] or "") if volume_match is not None else ""
+    claim = _find_claim(case, pod, volume)
+    failure, captures = recognised(raw_message, _FAILURES) or (None, {})
     unknown = failure is None or failure.reason == "Timeout"
-    in_cluster = _in_cluster(case, pod, volume, claim)
-    storage = _storage(case, in_cluster) if unknown and volume else None
-    if storage is not None:
-        failure, said = storage[0], gist(storage[1].value)
-    server = _server(case, pod, volume, in_cluster)
-    serving = case.service_at(Address(server, None), fields.namespace(pod)) if server else None
-    storage_named = f"file server {server}" if server else "its storage or its driver"
-    storage_named += f" (Service {fields.name(serving)})" if serving is not None else ""
+    pv_name = _persistent_volume_name(case, pod, volume, claim)
+    storage_error = _find_storage_error(case, pv_name) if unknown and volume else None
+    if storage_error is not None:
+        failure, raw_message = storage_error[0], gist(storage_error[1].value)
+    server = _find_file_server(case, pod, volume, pv_name)
+    service = case.service_at(Address(server, None), fields.namespace(pod)) if server else None
+    storage_label = f"file server {server}" if server else "its storage or its driver"
+    storage_label += f" (Service {fields.name(service)})" if service is not None else ""
     host = fields.text(pod, "spec", "nodeName")
-    known = {"node": f"node {host}" if host else "its node", "storage": storage_named, **told}
+    placeholders = {"node": f"node {host}" if host else "its node", "storage": storage_label, **captures}
     advice = advice_about(message)
-    by_cloud = tools.refused_by_cloud(pod, message) if failure is None or failure.reason == "Timeout" else {}
-    denied = failure is None and not (by_cloud or advice) and _DENIED.search(said) is not None
-    reason, words, remedy = fields.text(events[0], "reason"), message, ""
+    cloud_advice = tools.refused_by_cloud(pod, message) if failure is None or failure.reason == "Timeout" else {}
+    denied = failure is None and not (cloud_advice or advice) and _DENIED.search(raw_message) is not None
+    reason, problem, remedy = fields.text(events[0], "reason"), message, ""
     if failure is not None:
-        reason, remedy = failure.reason, failure.remedy.format_map(known)
-        words = f"{failure.words.format_map(known)} ({clean_line(_PREFIXES.split(said)[-1])})"
-    if by_cloud:
-        remedy = f"It is the driver of the volume that fails. {by_cloud['remedy']}"
+        reason, remedy = failure.reason, failure.remedy.format_map(placeholders)
+        problem = f"{failure.words.format_map(placeholders)} ({clean_line(_PREFIXES.split(raw_message)[-1])})"
+    if cloud_advice:
+        remedy = f"The volume's driver is failing. {cloud_advice['remedy']}"
     remedy = advice.get("remedy", remedy)
-    if reason == "MultiAttach" and (holder := _holder(case, pod, claim)) is not None:
-        words, remedy = _held(case, workload, holder)
-    elif reason == "MultiAttach" and (stale := _attached(case, pod, in_cluster)) is not None:
+    if reason == "MultiAttach" and (holder := _find_pod_holding_claim(case, pod, claim)) is not None:
+        problem, remedy = _describe_multi_attach(case, workload, holder)
+    elif reason == "MultiAttach" and (stale := _find_stale_attachment(case, pod, pv_name)) is not None:
         node = fields.text(stale, "spec", "nodeName")
-        words = f"it is still attached to node {node}, though no pod there uses it any more"
+        problem = f"it is still attached to node {node}, though no pod there uses it any more"
         remedy = (
-            f"Release it: kubectl delete volumeattachment {fields.name(stale)}. Its driver then detaches it from"
-            f" {node}; if that one is off or hangs, detach the volume at the storage too."
+            f"Release it: kubectl delete volumeattachment {fields.name(stale)}. The driver then detaches it from "
+            f"{node}; if that node is down, also detach it in the storage backend."
         )
     facts = {"volume": volume, "claim": claim, "reason": reason, "remedy": remedy}
     if "--force" not in remedy:
-        lasting = bool(claim or server) or volume.startswith("pvc-") or reason in ("MultiAttach", "FailedAttachVolume")
-        held = lasting and (failure is None or failure.reason in _MAYBE_HELD)
-        facts["avoid"] = advice.get("avoid") or (Cause.VOLUME_MOUNT_FAILED.record.avoid if held else _NOT_STARTED)
+        persistent = (
+            bool(claim or server) or volume.startswith("pvc-") or reason in ("MultiAttach", "FailedAttachVolume")
+        )
+        maybe_attached = persistent and (failure is None or failure.reason in _POSSIBLY_ATTACHED_REASONS)
+        facts["avoid"] = advice.get("avoid") or (
+            Cause.VOLUME_MOUNT_FAILED.record.avoid if maybe_attached else _AVOID_DEBUGGING_APP
+        )
     return of_workload(
         Cause.VOLUME_PERMISSION_DENIED if denied else Cause.VOLUME_MOUNT_FAILED,
         workload,
         [pod],
-        confidence=64 if vague else 86,
-        summary=f"volume {volume or '?'} of pod {fields.name(pod)} cannot be mounted: {words}",
-        evidence=[*(citing.of_event(e) for e in events[:3]), *(storage[1:] if storage is not None else ())],
+        confidence=64 if generic else 86,
+        summary=f"volume {volume or '?'} of pod {fields.name(pod)} cannot be mounted: {problem}",
+        evidence=[*(citing.of_event(e) for e in events[:3]), *(storage_error[1:] if storage_error is not None else ())],
         facts={"claim": claim} if denied else facts,
         depends_on=[
             *([f"PersistentVolumeClaim/{fields.namespace(pod)}/{claim}"] if claim else []),
-            serving,
+            service,
             *(
-                maker.ref
-                for maker in responsible(case, told.get("driver", ""))
-                if maker is not workload and case.sick_of(maker)
+                driver.ref
+                for driver in responsible(case, captures.get("driver", ""))
+                if driver is not workload and case.sick_of(driver)
             ),
         ],
     )
 
 
-def _in_cluster(case: Case, pod: Object, volume: str, claim: str) -> str:
-    """The volume's name in the cluster, where the kubelet may use the one that it has in the pod."""
-    asked = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim) if claim else None
-    return fields.text(asked, "spec", "volumeName") or volume
+def _persistent_volume_name(case: Case, pod: Object, volume: str, claim: str) -> str:
+    """Return the PersistentVolume's name. Kubelet messages may use the pod's volume name instead."""
+    pvc = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim) if claim else None
+    return fields.text(pvc, "spec", "volumeName") or volume
 
 
-def _storage(case: Case, name: str) -> tuple[Failure, Citation] | None:
-    """What the storage itself, or a node's saved journal, says of the volume, where the kubelet only waits for it."""
-    said = [
+def _find_storage_error(case: Case, name: str) -> tuple[Failure, Citation] | None:
+    """Return a known failure for the volume from storage logs or a saved node journal, with a citation."""
+    lines = [
         (remark.line, citing.of_log(log, remark.line))
         for log in case.evidence.logs
         for remark in reversed(list(case.listen(log).holding([name.lower()])))
     ]
-    said += [(line, citing.of_note(note, line)) for note in case.evidence.notes for line in note.lines if name in line]
-    for line, cited in said:
-        if (found := recognised(line, _FAILURES)) is not None and not found[1]:
-            return found[0], cited
+    lines += [(line, citing.of_note(note, line)) for note in case.evidence.notes for line in note.lines if name in line]
+    for line, cited in lines:
+        if (match := recognised(line, _FAILURES)) is not None and not match[1]:
+            return match[0], cited
     return None
 
 
-def _server(case: Case, pod: Object, volume: str, name: str) -> str:
-    """The address of the file server behind the volume, if there is one."""
-    own = next((one for one in fields.items(pod, "spec", "volumes") if fields.text(one, "name") == volume), {})
-    bound = case.find(kinds.PERSISTENT_VOLUME, "", name)
-    return server_of(case, pod, own) or server_of_volume(bound) or _file_system(bound)
+def _find_file_server(case: Case, pod: Object, volume: str, pv_name: str) -> str:
+    """Return the address of the volume's file server, or an empty string."""
+    pod_volume = next(
+        (candidate for candidate in fields.items(pod, "spec", "volumes") if fields.text(candidate, "name") == volume),
+        {},
+    )
+    pv = case.find(kinds.PERSISTENT_VOLUME, "", pv_name)
+    return server_of(case, pod, pod_volume) or server_of_volume(pv) or _describe_efs(pv)
 
 
-def _file_system(bound: Object | None) -> str:
-    """Of Amazon, by its number: what lies between is mostly a security group."""
-    of_efs = fields.text(bound, "spec", "csi", "driver") == "efs.csi.aws.com"
-    handle = fields.text(bound, "spec", "csi", "volumeHandle").partition(":")[0]
-    return f"{handle} (EFS: its security group must let NFS in from the nodes, port 2049)" if of_efs else ""
+def _describe_efs(pv: Object | None) -> str:
+    """Return the EFS file system ID with a hint about security groups, the usual cause. Empty for other drivers."""
+    is_efs = fields.text(pv, "spec", "csi", "driver") == "efs.csi.aws.com"
+    handle = fields.text(pv, "spec", "csi", "volumeHandle").partition(":")[0]
+    return f"{handle} (EFS: its security group must allow NFS from the nodes, port 2049)" if is_efs else ""
 
 
-def _claim(case: Case, pod: Object, volume: str) -> str:
-    """The claim that is meant: by the name that the volume has in the pod, or in the cluster."""
+def _find_claim(case: Case, pod: Object, volume: str) -> str:
+    """Return the claim for a pod volume name or PersistentVolume name."""
     bound = (
         name
         for name in claims_of(pod)
         if (claim := case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), name)) is not None
         and fields.text(claim, "spec", "volumeName") == volume
     )
-    alone = claims_of(pod) if len(claims_of(pod)) == 1 and volume.startswith("pvc-") else []
-    return claim_of(pod, volume) or next(bound, "") or next(iter(alone), "")
+    only_claim = claims_of(pod) if len(claims_of(pod)) == 1 and volume.startswith("pvc-") else []
+    return claim_of(pod, volume) or next(bound, "") or next(iter(only_claim), "")
 
 
-def _holder(case: Case, pod: Object, claim: str) -> Object | None:
-    """A pod on another node that has the claim mounted."""
-    place, node = fields.namespace(pod), fields.text(pod, "spec", "nodeName")
+def _find_pod_holding_claim(case: Case, pod: Object, claim: str) -> Object | None:
+    """Return an active pod on another node that uses the claim."""
+    namespace, node = fields.namespace(pod), fields.text(pod, "spec", "nodeName")
     for other in case.evidence.of(kinds.POD) if claim else ():
         elsewhere = fields.text(other, "spec", "nodeName") not in ("", node) and not pods.finished(other)
-        if elsewhere and fields.namespace(other) == place and claim in claims_of(other):
+        if elsewhere and fields.namespace(other) == namespace and claim in claims_of(other):
             return other
     return None
 
 
-def _attached(case: Case, pod: Object, name: str) -> Object | None:
-    """What keeps a volume on a node where nobody has it mounted."""
-    for one in case.evidence.of(kinds.VOLUME_ATTACHMENT):
-        node = fields.text(one, "spec", "nodeName")
+def _find_stale_attachment(case: Case, pod: Object, pv_name: str) -> Object | None:
+    """Return a VolumeAttachment that attaches the volume to a node other than the pod's."""
+    for attachment in case.evidence.of(kinds.VOLUME_ATTACHMENT):
+        node = fields.text(attachment, "spec", "nodeName")
         elsewhere = node != fields.text(pod, "spec", "nodeName")
-        if elsewhere and fields.text(one, "spec", "source", "persistentVolumeName") == name:
-            return one
+        if elsewhere and fields.text(attachment, "spec", "source", "persistentVolumeName") == pv_name:
+            return attachment
     return None
 
 
-def _held(case: Case, workload: Workload, holder: Object) -> tuple[str, str]:
-    """Who has a volume that serves one node, and what ends that."""
+def _describe_multi_attach(case: Case, workload: Workload, holder: Object) -> tuple[str, str]:
+    """Return the summary clause and advice for a ReadWriteOnce volume that another pod still uses."""
     name, node = fields.name(holder), fields.text(holder, "spec", "nodeName")
-    has = f"one node at a time may use it, and pod {name} still has it on node {node}"
+    problem = f"only one node can attach it, and pod {name} still uses it on node {node}"
     if case.evidence.of(kinds.NODE) and case.find(kinds.NODE, "", node) is None:
-        gone = f"Delete it for good: kubectl delete pod {name} -n {workload.namespace} --force"
-        return f"{has}, which does not exist any more", gone
+        advice = f"Force-delete the pod: kubectl delete pod {name} -n {workload.namespace} --force"
+        return f"{problem}, which does not exist any more", advice
     if case.workload_of(holder) is workload and workload.kind == "Deployment":
         return (
-            f"{has}, and ends only when the new pod is ready (rolling update)",
+            f"{problem} and terminates only when the new pod is ready (rolling update)",
             (
-                f"Set strategy Recreate for {workload.short}: its volume serves one node. For now delete the old pod: "
+                f"Set strategy Recreate for {workload.short}: its volume is ReadWriteOnce. For now, delete the old "
+                "pod: "
                 f"kubectl delete pod {name} -n {workload.namespace}"
             ),
         )
-    return has, f"Wait until {name} has ended, or place both on one node."
+    return problem, f"Wait until {name} has terminated, or schedule both pods on the same node."

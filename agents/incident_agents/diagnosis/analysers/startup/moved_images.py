@@ -1,10 +1,10 @@
-"""Images that their publishers took from one registry, or one part of it, to another."""
+"""Images that their publishers moved to another registry or repository."""
 
 from __future__ import annotations
 
 from incident_agents.diagnosis.analysers.startup.image_reference import parsed
 
-_MOVED = {
+_MOVED_PREFIXES = {
     # https://github.com/bitnami/containers/issues/83267
     "docker.io/bitnami/": "docker.io/bitnamilegacy/",
     # https://kubernetes.io/blog/2023/03/10/image-registry-redirect/
@@ -15,11 +15,13 @@ _MOVED = {
     # https://docs.github.com/en/packages/working-with-a-github-packages-registry/migrating-to-the-container-registry-from-the-docker-registry
     "docker.pkg.github.com/": "ghcr.io/",
 }
-"""By how their names begin, as the runtimes read them: how they begin now."""
+"""Maps the old prefix of a fully qualified image name to the new prefix."""
 
 
 def moved(image: str) -> str:
-    """Where an image is since then; empty for one that was not moved."""
-    own = parsed(image)
-    whole = f"{own.host}/{own.repository}{own.tag}"
-    return next((new + whole.removeprefix(old) for old, new in _MOVED.items() if whole.startswith(old)), "")
+    """Return the image's new location, or an empty string if it has not moved."""
+    reference = parsed(image)
+    full_name = f"{reference.host}/{reference.repository}{reference.tag}"
+    return next(
+        (new + full_name.removeprefix(old) for old, new in _MOVED_PREFIXES.items() if full_name.startswith(old)), ""
+    )

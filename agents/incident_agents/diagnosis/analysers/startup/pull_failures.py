@@ -1,7 +1,7 @@
-"""Ways in which an image cannot be pulled, by what the kubelet, the runtime and the registry say of it.
+"""Classification of image pull errors from the kubelet, the runtime and the registry.
 
-The kubelet passes on the registry's answer: containerd, CRI-O and dockershim word it differently, but all keep the HTTP
-status or the dial error. Reasons of the kubelet's own:
+The kubelet relays the registry's response. containerd, CRI-O and dockershim format it differently, but all include the
+HTTP status or dial error. The kubelet's own reasons are listed in
 https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/images/types.go
 """
 
@@ -17,178 +17,184 @@ from incident_commander.api.causes import Cause
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PullFailure(Failure):
-    """``problem``: the fact of an unreachable registry. ``sure``: how sure the cause is."""
+    """A kind of pull failure. ``problem`` is the fact for an unreachable registry; ``sure`` is the confidence."""
 
     cause: Cause
     problem: str = ""
     sure: int = 88
 
 
-_NO_IMAGE, _REFUSED, _UNREACHED = (
+_NOT_FOUND, _UNAUTHORIZED, _UNREACHABLE = (
     Cause.IMAGE_NOT_FOUND,
     Cause.IMAGE_PULL_UNAUTHORIZED,
     Cause.IMAGE_REGISTRY_UNREACHABLE,
 )
-_REACH = "Check that {node} reaches {host}: firewall, route and proxy. The image itself is not the matter."
-_TRUST = (
-    "Have the nodes trust who signed the certificate of {host}: its CA belongs in certs.d/{host} of the runtime "
-    "(/etc/containerd, /etc/containers)."
+_CONNECTIVITY_ADVICE = (
+    "Check that {node} can reach {host}: firewall, route and proxy. The image itself is not the problem."
+)
+_CA_TRUST_ADVICE = (
+    "Make the nodes trust the CA of {host}: add its certificate to the runtime's certs.d/{host} (/etc/containerd, "
+    "/etc/containers)."
 )
 """https://github.com/containerd/containerd/blob/main/docs/hosts.md, and containers-certs.d(5) for CRI-O."""
 
 OF_KUBELET: Mapping[str, PullFailure] = {
     "InvalidImageName": PullFailure(
         "InvalidImageName",
-        "has a name that is no reference to an image",
-        "Correct the name of the image: {corrected}.",
-        cause=_NO_IMAGE,
+        "is not a valid image reference",
+        "Correct the image name: {corrected}.",
+        cause=_NOT_FOUND,
     ),
     "ErrImageNeverPull": PullFailure(
         "ErrImageNeverPull",
-        "is not on the node, and its imagePullPolicy Never keeps it from being pulled",
+        "is not on the node, and its imagePullPolicy Never prevents a pull",
         "Load the image onto {node}, or set imagePullPolicy to IfNotPresent.",
-        cause=_NO_IMAGE,
+        cause=_NOT_FOUND,
     ),
 }
-"""Reasons for waiting that need no further words."""
+"""Waiting reasons that identify the failure without a message."""
 
 FAILURES = (
     PullFailure(
         "SignatureRefused",
-        "may not be pulled: its signature does not satisfy the policy of the node",
-        "Sign the image as the policy.json of the nodes asks, or use one that is signed.",
-        cause=_REFUSED,
+        "cannot be pulled: its signature does not satisfy the node's policy",
+        "Sign the image as required by the nodes' policy.json, or use a signed image.",
+        cause=_UNAUTHORIZED,
     ),
     PullFailure(
         "RegistryBlocked",
-        "may not be pulled: the node's registries.conf blocks its registry",
-        "Use a registry that is allowed, or ask who runs the nodes to unblock {host} in registries.conf.",
-        cause=_REFUSED,
+        "cannot be pulled: the node's registries.conf blocks its registry",
+        "Use an allowed registry, or ask the cluster administrator to unblock {host} in registries.conf.",
+        cause=_UNAUTHORIZED,
     ),
     PullFailure(
         "PullsPaced",
-        "is not pulled yet: the kubelet limits how many pulls it starts",
-        "Wait: the kubelet tries again. If it goes on, raise its registryPullQPS.",
-        cause=_UNREACHED,
+        "has not been pulled yet: the kubelet is rate-limiting pulls",
+        "Wait for the kubelet to retry. If the error persists, raise its registryPullQPS.",
+        cause=_UNREACHABLE,
         problem="RateLimit",
         sure=70,
     ),
     PullFailure(
         "LoginsRefused",
-        "cannot be pulled: its registry has refused the login so often that it takes none for a while",
-        "Put the present password or token into the imagePullSecret, or into the runtime's configuration on the nodes "
-        "where the login stands there; then wait some minutes.",
-        cause=_REFUSED,
+        "cannot be pulled: its registry has temporarily blocked logins after too many failed attempts",
+        "Update the password or token in the imagePullSecret, or in the nodes' runtime configuration if it is "
+        "stored there. Then wait a few minutes.",
+        cause=_UNAUTHORIZED,
     ),
     PullFailure(
         "RateLimited",
-        "cannot be pulled: the rate limit of its registry is reached",
-        "Wait until the limit of {host} is over, or pull with a login (imagePullSecrets) or through a mirror.",
-        cause=_UNREACHED,
+        "cannot be pulled: the registry's rate limit was exceeded",
+        "Wait until the rate limit of {host} resets, or pull with credentials (imagePullSecrets) or through a mirror.",
+        cause=_UNREACHABLE,
         problem="RateLimit",
     ),
     PullFailure(
         "ProxyFailed",
-        "cannot be pulled: the HTTP proxy of the node does not let it through",
-        "Mend the proxy that the runtime of {node} is given (HTTPS_PROXY), or except {host} from it (NO_PROXY).",
-        cause=_UNREACHED,
+        "cannot be pulled: the request fails at the node's HTTP proxy",
+        "Fix the proxy that the runtime on {node} uses (HTTPS_PROXY), or exclude {host} from it (NO_PROXY).",
+        cause=_UNREACHABLE,
         problem="Network",
     ),
     PullFailure(
         "CertificateOutOfDate",
-        "cannot be pulled: the certificate of its registry is out of date",
+        "cannot be pulled: the registry's certificate has expired or is not yet valid",
         "Renew the certificate of {host}; if it is valid, the clock of {node} is wrong.",
-        cause=_UNREACHED,
+        cause=_UNREACHABLE,
         problem="TLS",
     ),
     PullFailure(
         "CertificateRefused",
-        "cannot be pulled: the node does not accept the certificate of its registry",
-        _TRUST,
-        cause=_UNREACHED,
+        "cannot be pulled: the node does not trust the registry's certificate",
+        _CA_TRUST_ADVICE,
+        cause=_UNREACHABLE,
         problem="TLS",
     ),
     PullFailure(
         "PlainHttpAnswer",
-        "cannot be pulled: its registry speaks plain HTTP, and the node wants TLS",
-        "Give {host} a certificate, or allow plain HTTP for it in the runtime of the nodes.",
-        cause=_UNREACHED,
+        "cannot be pulled: its registry serves plain HTTP, but the node requires TLS",
+        "Enable TLS on {host}, or allow plain HTTP for it in the nodes' container runtime.",
+        cause=_UNREACHABLE,
         problem="TLS",
     ),
     PullFailure(
         "ImageDamaged",
-        "cannot be pulled whole: what arrives is not what was pushed",
-        "Push the image again; if others fail alike, look at the proxy or mirror before {host}.",
-        cause=_UNREACHED,
+        "cannot be pulled: the download is incomplete or corrupt",
+        "Push the image again. If other images also fail, check the proxy or mirror in front of {host}.",
+        cause=_UNREACHABLE,
         problem="Network",
         sure=80,
     ),
     PullFailure(
         "ImagePartsMissing",
-        "cannot be unpacked: parts of it that its node should have are missing there",
-        "Remove it on {node}, and it is pulled anew: crictl rmi IMAGE",
-        cause=_UNREACHED,
+        "cannot be unpacked: some of its cached layers are missing on the node",
+        "Remove the image from {node} so that it is pulled again: crictl rmi IMAGE",
+        cause=_UNREACHABLE,
     ),
     PullFailure(
         "ImageFormatRefused",
-        "is stored in a format that the node's runtime does not read any more",
-        "Build and push the image again with today's tools.",
-        cause=_NO_IMAGE,
+        "is stored in a format that the node's runtime no longer supports",
+        "Rebuild and push the image with current tools.",
+        cause=_NOT_FOUND,
     ),
     PullFailure(
         "RegistryNotNamed",
-        "names no registry, and the node is not told where to look for it",
-        "Write the whole name: docker.io/{image}, or the registry that is meant.",
-        cause=_NO_IMAGE,
+        "specifies no registry, and the node has no default for short names",
+        "Use the fully qualified name: docker.io/{image}, or the intended registry.",
+        cause=_NOT_FOUND,
     ),
     PullFailure(
         "TokenExpired",
-        "may not be pulled: the login for its registry has expired",
-        "Renew {token}. Tokens of ECR last 12 hours: nodes with a role of their own need none.",
-        cause=_REFUSED,
+        "cannot be pulled: the registry credentials have expired",
+        "Renew {token}. ECR tokens last 12 hours; nodes with an IAM role do not need one.",
+        cause=_UNAUTHORIZED,
         sure=92,
     ),
     PullFailure(
         "PullRightMissing",
-        "may not be pulled: who the node is at its cloud has no right to read the repository",
-        "Grant the nodes' identity the right to read the repository at {host}.",
-        cause=_REFUSED,
+        "cannot be pulled: the node's cloud identity lacks permission to read the repository",
+        "Grant the nodes' identity permission to read the repository at {host}.",
+        cause=_UNAUTHORIZED,
         sure=90,
     ),
     PullFailure(
         "LoginMissing",
-        "may not be pulled without a login: the node has no credentials that its registry accepts",
+        "cannot be pulled without authentication: the node has no credentials that its registry accepts",
         "{login}",
-        cause=_REFUSED,
+        cause=_UNAUTHORIZED,
     ),
 )
-"""In the order in which they decide, where a message tells of several."""
+"""In order of precedence, for messages that match several failures."""
 
 NETWORK = (
     PullFailure(
         "DNSFailure",
-        "cannot be pulled: the name of its registry has no address",
-        "Correct {host} in the name of the image, if it is mistyped; else the DNS that {node} asks.",
-        cause=_UNREACHED,
+        "cannot be pulled: the registry's host name does not resolve",
+        "Correct {host} in the image name if it is mistyped. Otherwise check DNS on {node}.",
+        cause=_UNREACHABLE,
         problem="DNS",
     ),
     PullFailure(
         "HandshakeFailed",
-        "cannot be pulled: the node and its registry do not agree on TLS",
-        _REACH,
-        cause=_UNREACHED,
+        "cannot be pulled: the TLS handshake with its registry fails",
+        _CONNECTIVITY_ADVICE,
+        cause=_UNREACHABLE,
         problem="TLS",
     ),
     PullFailure(
         "RegistryGone",
-        "cannot be pulled: its registry answers with errors of its own",
-        "Wait, or ask who runs {host}. The image itself is not the matter.",
-        cause=_UNREACHED,
+        "cannot be pulled: its registry returns server errors",
+        "Wait, or contact the operator of {host}. The image itself is not the problem.",
+        cause=_UNREACHABLE,
         problem="Network",
     ),
     *(
         PullFailure(
-            reason, "cannot be pulled: its registry does not answer", _REACH, cause=_UNREACHED, problem="Network"
+            reason,
+            "cannot be pulled: its registry is unreachable",
+            _CONNECTIVITY_ADVICE,
+            cause=_UNREACHABLE,
+            problem="Network",
         )
         for reason in (
             *("ConnectionRefused", "NetworkUnreachable", "ConnectionReset", "ConnectionLost", "Timeout"),
@@ -196,47 +202,45 @@ NETWORK = (
         )
     ),
 )
-"""What anybody's call may end with."""
+"""Generic network failures that are not specific to registries."""
 
 AMBIGUOUS = PullFailure(
     "ImageMissingOrPrivate",
-    "does not exist in its registry, or may not be pulled without a login",
-    cause=_NO_IMAGE,
+    "does not exist in its registry, or requires credentials",
+    cause=_NOT_FOUND,
     sure=72,
 )
-REFUSED = PullFailure(
-    "PullRefused", "may not be pulled: the registry wants other credentials", "{login}", cause=_REFUSED
-)
+REFUSED = PullFailure("PullRefused", "cannot be pulled: the registry denied access", "{login}", cause=_UNAUTHORIZED)
 MISSING = (
     PullFailure(
         "PlatformMissing",
-        "has no variant for the platform of the node",
+        "has no variant for the node's platform",
         "Build it for {platform} too (docker buildx build --platform linux/amd64,linux/arm64), or keep its pods on "
         "nodes of its platform (nodeSelector kubernetes.io/arch).",
-        cause=_NO_IMAGE,
+        cause=_NOT_FOUND,
         sure=90,
     ),
     PullFailure(
         "ImageMissing",
         "does not exist in its registry",
-        "Correct the name or the tag of the image, or push it to {host} under that tag.",
-        cause=_NO_IMAGE,
+        "Correct the image name or tag, or push it to {host} under that tag.",
+        cause=_NOT_FOUND,
         sure=90,
     ),
 )
 
 
 def failure_of(said: str) -> PullFailure | None:
-    """The failure that the words of kubelet, runtime and registry tell of; None where they were not kept."""
-    found = recognised(said, (*FAILURES, AMBIGUOUS, *NETWORK, REFUSED, *MISSING))
-    return found[0] if found is not None else None
+    """Return the failure that a pull error message matches, or None."""
+    match = recognised(said, (*FAILURES, AMBIGUOUS, *NETWORK, REFUSED, *MISSING))
+    return match[0] if match is not None else None
 
 
 _MIRROR = re.compile(r"https?://(?P<mirror>[^/\s\"]{1,253})/v2/[^\s\"]{0,500}\?ns=")
-"""containerd names the registry that is meant in the address of a mirror."""
+"""containerd adds the upstream registry to mirror URLs as the ``ns`` parameter."""
 
 
 def mirror(said: str) -> str:
-    """The mirror that was asked instead of the registry, or the empty string."""
-    found = _MIRROR.search(said)
-    return found["mirror"] if found is not None else ""
+    """Return the registry mirror in a pull error message, or an empty string."""
+    match = _MIRROR.search(said)
+    return match["mirror"] if match is not None else ""

@@ -1,8 +1,8 @@
-"""A program takes a variable that Kubernetes made for a Service for a setting of its own.
+"""An application mistakes a Kubernetes service link variable for one of its own settings.
 
-For a Service ``orders`` every pod that starts after it gets ``ORDERS_PORT=tcp://10.0.0.9:8080``, as containers had it
-from Docker's links, unless its spec says ``enableServiceLinks: false``. A program that reads a port number from a
-variable of that name does not start.
+Once a Service ``orders`` exists, new containers get the Docker-style variable ``ORDERS_PORT=tcp://10.0.0.9:8080``
+unless the pod sets ``enableServiceLinks: false``. An application that expects a port number in that variable fails to
+start.
 """
 
 from __future__ import annotations
@@ -36,17 +36,17 @@ QUESTION = Question(
 )
 
 _QUOTED, _UNUSABLE, _REJECTED = phrases("ServiceLinkTaken"), phrases("PortUnusable"), phrases("LinkRejected")
-_UNHEARD = 64
-"""Nobody's log is read: a little less than that it keeps exiting for a reason of its own."""
-_STARTING = timedelta(minutes=1)
-"""A container without a probe is ready until it ends."""
+_NO_LOGS_CONFIDENCE = 64
+"""Confidence without logs, slightly below that of a generic crash loop."""
+_MIN_HEALTHY_UPTIME = timedelta(minutes=1)
+"""A container without a probe is ready until it exits, so readiness alone does not show that it works."""
 
 
 @dataclass(frozen=True, slots=True)
-class _Taken:
-    """``service`` is None where the link leads to none that was read."""
+class _Collision:
+    """A service link that collides with a setting. ``service`` is None if that Service was not collected."""
 
-    said: tuple[Log, str]
+    log_line: tuple[Log, str]
     service: Object | None
     variable: str
     link: str
@@ -55,144 +55,194 @@ class _Taken:
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose containers end over it."""
+    """Yield a finding for each container that fails because of a service link variable."""
     for workload in case.workloads:
-        sick = case.sick_of(workload)
-        for container in pods.containers(sick[0]) if sick else ():
-            if container.ready or fields.flag(sick[0], "spec", "enableServiceLinks") is False:
+        unhealthy = case.sick_of(workload)
+        for container in pods.containers(unhealthy[0]) if unhealthy else ():
+            if container.ready or fields.flag(unhealthy[0], "spec", "enableServiceLinks") is False:
                 continue
-            taken = _quoted(case, workload, sick[0], container) or _named(case, workload, sick[0], container)
-            if taken is not None:
-                yield _finding(case, workload, sick, container, taken)
-            elif not case.evidence.logs and (new := _newcomer(case, workload, container)) is not None:
-                yield _presumed(workload, sick, container, new)
+            collision = _match_by_value(case, workload, unhealthy[0], container) or _match_by_name(
+                case, workload, unhealthy[0], container
+            )
+            if collision is not None:
+                yield _build_finding(case, workload, unhealthy, container, collision)
+            elif not case.evidence.logs and (new_service := _find_new_service(case, workload, container)) is not None:
+                yield _build_inferred_finding(workload, unhealthy, container, new_service)
 
 
-def _newcomer(case: Case, workload: Workload, container: pods.Container) -> Object | None:
-    """The newest Service, if it came after the program did, which has kept ending ever since it is started with it."""
-    linked = [one for one in case.services(workload.namespace) if _link(one) and fields.created(one)]
-    service = max(linked, key=lambda one: fields.created(one) or case.now, default=None)
-    made, released = fields.created(service), next((one.since for one in releases(workload.revisions)), None)
-    ended = (container.termination() or ("", {}))[1]
-    if service is None or made is None or released is None or made <= released or not fields.integer(ended, "exitCode"):
+def _find_new_service(case: Case, workload: Workload, container: pods.Container) -> Object | None:
+    """Return the newest Service if it is newer than the workload's release and containers started since then fail."""
+    linked = [
+        candidate
+        for candidate in case.services(workload.namespace)
+        if _link_value(candidate) and fields.created(candidate)
+    ]
+    service = max(linked, key=lambda candidate: fields.created(candidate) or case.now, default=None)
+    created_at, released = (
+        fields.created(service),
+        next((revision.since for revision in releases(workload.revisions)), None),
+    )
+    terminated = (container.termination() or ("", {}))[1]
+    if (
+        service is None
+        or created_at is None
+        or released is None
+        or created_at <= released
+        or not fields.integer(terminated, "exitCode")
+    ):
         return None
-    running = (one for pod in workload.ready for one in pods.containers(pod) if one.name == container.name)
-    starts = [fields.moment(one.status, "state", "running", "startedAt") for one in running]
-    well_with_it = any(at is not None and made < at < case.now - _STARTING for at in starts)
-    own = has_variable(case, case.sick_of(workload)[0], container, _variable(service))
-    return None if own or well_with_it or (fields.moment(ended, "startedAt") or made) < made else service
+    running = (
+        instance for pod in workload.ready for instance in pods.containers(pod) if instance.name == container.name
+    )
+    starts = [fields.moment(instance.status, "state", "running", "startedAt") for instance in running]
+    healthy_with_link = any(at is not None and created_at < at < case.now - _MIN_HEALTHY_UPTIME for at in starts)
+    overridden = has_variable(case, case.sick_of(workload)[0], container, _link_variable(service))
+    return (
+        None
+        if overridden or healthy_with_link or (fields.moment(terminated, "startedAt") or created_at) < created_at
+        else service
+    )
 
 
-def _link(service: Object) -> str:
-    """https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/envvars/envvars.go: of its first port."""
+def _link_value(service: Object) -> str:
+    """Return the link value for the Service's first port, or an empty string.
+
+    https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/envvars/envvars.go
+    """
     address, port = fields.text(service, "spec", "clusterIP"), fields.integer(service, "spec", "ports", 0, "port")
     return f"tcp://{address}:{port}" if port and address not in ("", "None") else ""
 
 
-def _variable(service: Object) -> str:
-    return f"{_prefix(fields.name(service))}_PORT"
+def _link_variable(service: Object) -> str:
+    return f"{_env_prefix(fields.name(service))}_PORT"
 
 
-def _number(workload: Workload, container: pods.Container, service: Object) -> str:
-    """The port that is meant: where the program listens, if the Service is its own, else where it is to call."""
+def _intended_port(workload: Workload, container: pods.Container, service: Object) -> str:
+    """Return the target port if the Service selects the workload, otherwise the Service port."""
     port = fields.mapping(service, "spec", "ports", 0)
     if not selects(fields.strings(service, "spec", "selector"), workload.labels):
         return str(port["port"])
     target = port.get("targetPort", port["port"])
-    named = {one.get("name"): one.get("containerPort") for one in fields.items(container.spec, "ports")}
-    return str(target if isinstance(target, int) else named.get(target) or "")
+    ports_by_name = {
+        declared.get("name"): declared.get("containerPort") for declared in fields.items(container.spec, "ports")
+    }
+    return str(target if isinstance(target, int) else ports_by_name.get(target) or "")
 
 
-def _presumed(workload: Workload, sick: list[Object], container: pods.Container, service: Object) -> Finding:
+def _build_inferred_finding(
+    workload: Workload, unhealthy: list[Object], container: pods.Container, service: Object
+) -> Finding:
     finding = of_workload(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
-        sick,
+        unhealthy,
         container.name,
-        confidence=_UNHEARD,
-        summary=f"container {container.name} keeps exiting since it starts with {_variable(service)}={_link(service)}, "
+        confidence=_NO_LOGS_CONFIDENCE,
+        summary=f"container {container.name} keeps exiting since it starts with "
+        f"{_link_variable(service)}={_link_value(service)}, "
         f"which Kubernetes sets for the new Service {fields.name(service)}",
         evidence=[citing.of_object(service, "metadata.creationTimestamp")],
         facts={
-            "variable": _variable(service),
-            "linkedPort": _number(workload, container, service),
-            "remedy": f"See in its log whether it reads {_variable(service)}; if so, set that to a number.",
+            "variable": _link_variable(service),
+            "linkedPort": _intended_port(workload, container, service),
+            "remedy": (
+                f"Check the log to see whether the application reads {_link_variable(service)}. If so, set it to a "
+                "port number."
+            ),
         },
     )
     return replace(finding, coincides=True)
 
 
-def _quoted(case: Case, workload: Workload, pod: Object, container: pods.Container) -> _Taken | None:
-    """It shows what it cannot read."""
-    said = last_said(case, pod, container.name, _QUOTED)
-    link = _QUOTED.search(said[1]) if said is not None else None
-    if said is None or link is None:
+def _match_by_value(case: Case, workload: Workload, pod: Object, container: pods.Container) -> _Collision | None:
+    """Detect a collision from an error that quotes the link's value."""
+    error = last_said(case, pod, container.name, _QUOTED)
+    link = _QUOTED.search(error[1]) if error is not None else None
+    if error is None or link is None:
         return None
     port = int(link["port"])
     service = case.service_at(Address(link["ip"], port), workload.namespace)
-    variable = _variable(service) if service is not None else ""
-    return _Taken(said, service, variable, link["link"], port, 92)
+    variable = _link_variable(service) if service is not None else ""
+    return _Collision(error, service, variable, link["link"], port, 92)
 
 
-def _named(case: Case, workload: Workload, pod: Object, container: pods.Container) -> _Taken | None:
-    """It says that a port is none, and a Service is called as the program is; or it names the variable."""
-    said = last_said(case, pod, container.name, _REJECTED) or last_said(case, pod, container.name, _UNUSABLE)
-    if said is None:
+def _match_by_name(case: Case, workload: Workload, pod: Object, container: pods.Container) -> _Collision | None:
+    """Detect a collision from an error that names the variable, or an invalid port with a Service named like the
+    app.
+    """
+    error = last_said(case, pod, container.name, _REJECTED) or last_said(case, pod, container.name, _UNUSABLE)
+    if error is None:
         return None
-    rejected = _REJECTED.search(said[1])
-    named = (rejected.groupdict().get("variable") or "") if rejected is not None else ""
-    own = {_prefix(container.name), _prefix(workload.name), *_of_image(fields.text(container.spec, "image"))}
+    rejected = _REJECTED.search(error[1])
+    logged_variable = (rejected.groupdict().get("variable") or "") if rejected is not None else ""
+    app_prefixes = {
+        _env_prefix(container.name),
+        _env_prefix(workload.name),
+        *_image_env_prefixes(fields.text(container.spec, "image")),
+    }
     for service in case.services(workload.namespace):
-        prefix, port = _prefix(fields.name(service)), fields.integer(service, "spec", "ports", 0, "port")
-        meant = named.startswith((f"{prefix}_PORT", f"{prefix}_SERVICE_")) if named else prefix in own
-        variable = named or _variable(service)
-        if meant and port and _link(service) and not has_variable(case, pod, container, variable):
-            return _Taken(said, service, variable, _link(service), port, 92 if rejected else 88)
+        prefix, port = _env_prefix(fields.name(service)), fields.integer(service, "spec", "ports", 0, "port")
+        matches = (
+            logged_variable.startswith((f"{prefix}_PORT", f"{prefix}_SERVICE_"))
+            if logged_variable
+            else prefix in app_prefixes
+        )
+        variable = logged_variable or _link_variable(service)
+        if matches and port and _link_value(service) and not has_variable(case, pod, container, variable):
+            return _Collision(error, service, variable, _link_value(service), port, 92 if rejected else 88)
     return None
 
 
-def _prefix(name: str) -> str:
+def _env_prefix(name: str) -> str:
     return re.sub(r"\W", "_", name).upper()
 
 
-def _of_image(image: str) -> set[str]:
-    """What a program calls itself: ``actual-server`` reads ACTUAL_PORT, and perhaps ACTUAL_SERVER_PORT."""
+def _image_env_prefixes(image: str) -> set[str]:
+    """Return likely variable prefixes for an image: ACTUAL and ACTUAL_SERVER for ``actual-server``."""
     name = image.rpartition("/")[2].partition("@")[0].partition(":")[0]
-    words = _prefix(name).split("_")
-    return {"_".join(words[:count]) for count in range(1, len(words) + 1)}
+    parts = _env_prefix(name).split("_")
+    return {"_".join(parts[:count]) for count in range(1, len(parts) + 1)}
 
 
-def _finding(case: Case, workload: Workload, sick: list[Object], container: pods.Container, taken: _Taken) -> Finding:
-    name = fields.name(taken.service) if taken.service is not None else ""
-    comes = f"{taken.variable} comes from the Service called {name}" if name else "a variable comes from a Service"
+def _build_finding(
+    case: Case, workload: Workload, unhealthy: list[Object], container: pods.Container, collision: _Collision
+) -> Finding:
+    name = fields.name(collision.service) if collision.service is not None else ""
+    source = f"{collision.variable} comes from Service {name}" if name else "a variable comes from a Service"
     patch = '{"spec":{"template":{"spec":{"enableServiceLinks":false}}}}'
-    switch = (
+    command = (
         f"kubectl patch {workload.kind.lower()} {workload.name} -n {workload.namespace} -p '{patch}'"
         if fields.mapping(workload.object, "spec", "template")
         else f"enableServiceLinks: false in {workload.short}"
     )
-    of = f" ({taken.variable})" if taken.variable else ""
-    new = _newcomer(case, workload, container)
-    mended = new is not None and new is taken.service and taken.variable == _variable(new)
+    variable_note = f" ({collision.variable})" if collision.variable else ""
+    new_service = _find_new_service(case, workload, container)
+    fixable = (
+        new_service is not None
+        and new_service is collision.service
+        and collision.variable == _link_variable(new_service)
+    )
     return of_workload(
         Cause.DEPENDENCY_ADDRESS_WRONG,
         workload,
-        sick,
+        unhealthy,
         container.name,
-        confidence=taken.confidence,
-        summary=f"{comes}: Kubernetes sets it to {taken.link}, and container {container.name} takes it for a setting "
-        f"of its own: {gist(taken.said[1], 200)}",
-        evidence=[citing.of_log(*taken.said), citing.of_object(sick[0], f"{container.path}.restartCount")],
+        confidence=collision.confidence,
+        summary=f"{source}: Kubernetes sets it to {collision.link}, and container {container.name} "
+        f"mistakes it for a setting of its own: {gist(collision.log_line[1], 200)}",
+        evidence=[citing.of_log(*collision.log_line), citing.of_object(unhealthy[0], f"{container.path}.restartCount")],
         facts={
-            "variable": taken.variable,
-            "address": taken.link,
-            "expected": str(taken.port),
-            "linkedPort": _number(workload, container, new) if new is not None and mended else "",
+            "variable": collision.variable,
+            "address": collision.link,
+            "expected": str(collision.port),
+            "linkedPort": _intended_port(workload, container, new_service)
+            if new_service is not None and fixable
+            else "",
             "problem": "Port",
-            "protocol": stores.kind_of_service(case, taken.service)
-            if taken.service is not None
-            else stores.kind_at(taken.port),
-            "remedy": f"Switch service links off, or set the variable{of} in the pod: {switch}",
+            "protocol": stores.kind_of_service(case, collision.service)
+            if collision.service is not None
+            else stores.kind_at(collision.port),
+            "remedy": f"Disable service links, or set the variable{variable_note} in the pod: {command}",
             "avoid": "a rollback or a restart: Kubernetes sets that variable in each new container",
         },
     )

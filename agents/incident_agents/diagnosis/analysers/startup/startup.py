@@ -1,4 +1,4 @@
-"""A pod has a node, but its sandbox cannot be set up: memory, network, runtime class."""
+"""A pod is scheduled, but its sandbox cannot be created because of memory, networking or its runtime class."""
 
 from __future__ import annotations
 
@@ -27,55 +27,55 @@ QUESTION = Question(
 
 _OOM = re.compile(r"OOM-killed|memory limit too low", re.IGNORECASE)
 """runc: "container init was OOM-killed (memory limit too low?)"."""
-_LEAST = 6 * 1024 * 1024
-"""Docker refuses less, CRI-O less than twice that; runc's init process alone takes some megabytes."""
-_LONG = timedelta(seconds=60)
+_MIN_MEMORY_BYTES = 6 * 1024 * 1024
+"""Docker's minimum memory limit; CRI-O's is twice this. runc's init process alone needs several megabytes."""
+_CREATION_TIMEOUT = timedelta(seconds=60)
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload."""
-    done: set[str] = set()
+    """Yield a finding for each workload whose pod sandbox cannot be created."""
+    reported: set[str] = set()
     for workload, pod in case.sick:
-        if workload.ref not in done and (found := _sandbox(case, workload, pod)) is not None:
-            done.add(workload.ref)
-            yield found
+        if workload.ref not in reported and (finding := _check_sandbox(case, workload, pod)) is not None:
+            reported.add(workload.ref)
+            yield finding
 
 
 def waits_for_start(pod: Object) -> bool:
-    """Whether a pod has a node, and its containers are not made yet."""
+    """Return True if the pod is scheduled but its containers have not been created yet."""
     return any(c.waiting in ("ContainerCreating", "PodInitializing") for c in pods.containers(pod)) or (
         pods.phase(pod) == "Pending" and bool(fields.text(pod, "spec", "nodeName"))
     )
 
 
-def _sandbox(case: Case, workload: Workload, pod: Object) -> Finding | None:
-    said = [
+def _check_sandbox(case: Case, workload: Workload, pod: Object) -> Finding | None:
+    errors = [
         (e, fields.text(e, "message")) for e in case.events(pod, "FailedCreatePodSandBox", "FailedCreatePodContainer")
     ]
-    starts = [c for c in pods.containers(pod) if c.waiting in ("RunContainerError", "CreateContainerError")]
-    refused = [citing.of_object(pod, path) for path in _killed_at_start(pod)]
-    killed = [e for e, message in said if _OOM.search(message)]
-    killed += [e for e in case.events(pod, "Failed") if starts and _OOM.search(fields.text(e, "message"))]
-    if killed or refused:
-        return _no_memory(workload, pod, [*(citing.of_event(e) for e in killed[:2]), *refused[:2]])
-    if not said and (tight := _no_room_for_init(case, pod)):
-        return replace(_no_memory(workload, pod, [citing.of_object(pod, tight)]), confidence=66)
-    if not said or not waits_for_start(pod):
+    failed_starts = [c for c in pods.containers(pod) if c.waiting in ("RunContainerError", "CreateContainerError")]
+    oom_statuses = [citing.of_object(pod, path) for path in _find_init_oom_messages(pod)]
+    oom_events = [e for e, message in errors if _OOM.search(message)]
+    oom_events += [e for e in case.events(pod, "Failed") if failed_starts and _OOM.search(fields.text(e, "message"))]
+    if oom_events or oom_statuses:
+        return _build_memory_finding(workload, pod, [*(citing.of_event(e) for e in oom_events[:2]), *oom_statuses[:2]])
+    if not errors and (undersized := _find_undersized_container(case, pod)):
+        return replace(_build_memory_finding(workload, pod, [citing.of_object(pod, undersized)]), confidence=66)
+    if not errors or not waits_for_start(pod):
         return None
-    message, node = clean_line(said[0][1]), fields.text(pod, "spec", "nodeName")
-    failure = sandbox_failure(said[0][1], node)
-    of_node = node_words.told(message) if failure is None else None
-    if of_node is not None:
-        called = f"node {node}" if node else "its node"
-        failure = Failure(of_node.name, f"{called} {of_node.words}", node_words.remedy_on(of_node, node))
-    words = failure.words if failure is not None else message
+    message, node = clean_line(errors[0][1]), fields.text(pod, "spec", "nodeName")
+    failure = sandbox_failure(errors[0][1], node)
+    node_error = node_words.told(message) if failure is None else None
+    if node_error is not None:
+        node_label = f"node {node}" if node else "its node"
+        failure = Failure(node_error.name, f"{node_label} {node_error.words}", node_words.remedy_on(node_error, node))
+    problem = failure.words if failure is not None else message
     return of_workload(
         Cause.POD_SANDBOX_FAILED,
         workload,
         [pod],
         confidence=84 if failure is not None else 74,
-        summary=f"the sandbox of pod {fields.name(pod)} cannot be set up: {words}",
-        evidence=[citing.of_event(e) for e, _ in said[:3]],
+        summary=f"the sandbox of pod {fields.name(pod)} cannot be set up: {problem}",
+        evidence=[citing.of_event(e) for e, _ in errors[:3]],
         facts={
             "node": node,
             "reason": message,
@@ -87,40 +87,45 @@ def _sandbox(case: Case, workload: Workload, pod: Object) -> Finding | None:
     )
 
 
-def _killed_at_start(pod: Object) -> Iterator[str]:
-    """Where containers' states say that their first process was killed."""
+def _find_init_oom_messages(pod: Object) -> Iterator[str]:
+    """Yield the field paths of status messages reporting that the container's init process was OOM-killed."""
     for container in pods.containers(pod):
         if _OOM.search(container.waiting_message):
             yield f"{container.path}.state.waiting.message"
-        path, ended = container.termination() or ("", {})
-        if _OOM.search(fields.text(ended, "message")):
+        path, terminated = container.termination() or ("", {})
+        if _OOM.search(fields.text(terminated, "message")):
             yield f"{path}.message"
 
 
-def _no_room_for_init(case: Case, pod: Object) -> str:
-    """Where a container waits to be created, unexplained, with less memory than runtimes need; or empty."""
+def _find_undersized_container(case: Case, pod: Object) -> str:
+    """Return the status path of a container stuck in creation with no events and too small a memory limit, if any."""
     created = fields.created(pod)
-    if created is None or case.now - created < _LONG or case.events(pod):
+    if created is None or case.now - created < _CREATION_TIMEOUT or case.events(pod):
         return ""
     for spec in fields.items(pod, "spec", "containers"):
         limit = fields.quantity(spec, "resources", "limits", "memory")
         container = pods.container(pod, fields.text(spec, "name"))
-        if container is not None and container.waiting == "ContainerCreating" and limit is not None and limit < _LEAST:
+        if (
+            container is not None
+            and container.waiting == "ContainerCreating"
+            and limit is not None
+            and limit < _MIN_MEMORY_BYTES
+        ):
             return f"{container.path}.state.waiting.reason"
     return ""
 
 
-def _no_memory(workload: Workload, pod: Object, evidence: list[Citation]) -> Finding:
-    """The limit does not even hold the container's init process."""
+def _build_memory_finding(workload: Workload, pod: Object, evidence: list[Citation]) -> Finding:
+    """Build a finding for a memory limit that is too low even for the runtime's init process."""
     smallest: tuple[int, int] | None = None
     for n, spec in enumerate(fields.items(pod, "spec", "containers")):
         limit = fields.quantity(spec, "resources", "limits", "memory")
         if limit is not None and (smallest is None or limit < smallest[0]):
             smallest = int(limit), n
-    name = written = ""
+    name = limit_text = ""
     if smallest is not None:
         spec = fields.items(pod, "spec", "containers")[smallest[1]]
-        name, written = fields.text(spec, "name"), fields.text(spec, "resources", "limits", "memory")
+        name, limit_text = fields.text(spec, "name"), fields.text(spec, "resources", "limits", "memory")
         evidence = [*evidence, citing.of_object(pod, f"spec.containers[{smallest[1]}].resources.limits.memory")]
     return of_workload(
         Cause.MEMORY_LIMIT_TOO_LOW,
@@ -128,8 +133,8 @@ def _no_memory(workload: Workload, pod: Object, evidence: list[Citation]) -> Fin
         [pod],
         name,
         confidence=94,
-        summary=f"pod {fields.name(pod)} is killed for its memory limit before its first process starts"
-        + (f" (limit {written})" if written else ""),
+        summary=f"pod {fields.name(pod)} is OOM-killed at its memory limit before its first process starts"
+        + (f" (limit {limit_text})" if limit_text else ""),
         evidence=evidence,
-        facts={"memoryLimit": written},
+        facts={"memoryLimit": limit_text},
     )
