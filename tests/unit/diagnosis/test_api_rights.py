@@ -66,14 +66,14 @@ def test_that_nothing_is_bound_is_said_only_where_all_bindings_were_read() -> No
     assert told(role("leases"), binding("api")) is None
     found = told(role("leases"), binding("api"), **{kinds.CLUSTER_ROLE_BINDING.resource: ()})
     assert found is not None
-    assert "Create a binding of it to a Role with" in found.remedy
+    assert "Bind the ServiceAccount to a Role with" in found.remedy
 
 
 def test_a_role_that_was_deleted_is_to_be_made_again() -> None:
     assert told(binding()) is None
     found = told(binding(), **{kinds.ROLE.resource: ()})
     assert found is not None
-    assert found.remedy == "Create Role leader again: RoleBinding leader still names it."
+    assert found.remedy == "Recreate Role leader: RoleBinding leader still references it."
 
 
 def test_a_right_that_a_pipeline_lacks_is_told_from_what_it_printed() -> None:

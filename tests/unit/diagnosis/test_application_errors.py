@@ -96,7 +96,7 @@ def test_what_only_the_database_can_mend_is_about_the_database() -> None:
     made.logs.append(log(made.pods["orders"], *[full] * 12, container="orders"))
     (found,) = analyse(Case(made.evidence(), None, NOW))
     assert str(found.object) == "Deployment/shop/db"
-    assert "Deployment/shop/orders runs, but says" in found.summary
+    assert "Deployment/shop/orders is running but logs" in found.summary
 
 
 def test_what_another_message_of_the_same_log_explains_is_not_told() -> None:

@@ -71,7 +71,7 @@ def test_without_a_target_who_got_less_with_a_rollout_is_looked_at(before: str, 
     told_ = diagnose(replace(found, target=None, objects=objects, metrics={}, series=recorded), None, NOW)
     about = [h for h in told_.hypotheses if h.cause is Cause.CPU_THROTTLED and h.confidence >= 75]
     assert bool(about) is blamed, told(told_)
-    assert all(f"which {'was 2' if before else 'it did not have'} before the last rollout" in h.summary for h in about)
+    assert all(f"which {'was 2' if before else 'was not set'} before the last rollout" in h.summary for h in about)
 
 
 def test_and_raw_counters_tell_of_it_as_well() -> None:

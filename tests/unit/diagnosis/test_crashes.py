@@ -310,7 +310,7 @@ def test_an_argument_may_say_after_how_much_work_a_program_ends() -> None:
     rs = replica_set(web, "6d4b75cb6d", ready=0)
     sick = pod(rs, "abcde", crash_looping(code=0, reason="Completed"))
     top = diagnose(evidence(web, rs, sick, logs=[log(sick, "INFO done", previous=True)]), incident(), NOW).hypotheses[0]
-    assert "take -n 5 out of its arguments" in top.facts["remedy"]
+    assert "Remove -n 5 from its arguments" in top.facts["remedy"]
 
 
 def test_a_volume_over_the_program_itself_hides_it() -> None:
@@ -359,7 +359,7 @@ def test_containers_that_exchanged_their_images_are_told() -> None:
     sick = pod(new, "abcde", crash_looping("web", code=2), running("exporter"))
     top = diagnose(evidence(web, old, new, sick), incident(), NOW).hypotheses[0]
     assert "container web" in top.summary
-    assert "it has the image of container exporter, and that one its own" in top.summary
+    assert "its image is swapped with that of container exporter" in top.summary
 
 
 def test_a_setting_that_spring_cannot_bind_is_no_port_that_is_taken():

@@ -119,7 +119,7 @@ def test_an_object_of_the_same_name_with_another_uid_is_not_the_target() -> None
     ref = target_of(web).model_copy(update={"uid": "before"})
     top = diagnose(evidence(ref, web, *objects), incident(), NOW).hypotheses[0]
     assert (top.cause, top.evidence[0].value) == (Cause.TARGET_GONE, "uid-web")
-    assert top.facts["found"] == "was deleted; another object has its name now"
+    assert top.facts["found"] == "was deleted; another object now has its name"
 
 
 def test_what_was_never_seen_is_not_said_to_be_gone() -> None:

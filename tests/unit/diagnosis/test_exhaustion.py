@@ -32,8 +32,8 @@ def test_memory_is_the_cause_and_no_limit_is_suggested(line: str) -> None:
 
 
 def test_a_bound_of_the_program_is_told_from_that_of_the_container() -> None:
-    assert "its own bound" in broken(HEAP).diagnose().hypotheses[0].summary
-    assert "its own bound" not in broken(CHILD).diagnose().hypotheses[0].summary
+    assert "the runtime's memory limit" in broken(HEAP).diagnose().hypotheses[0].summary
+    assert "the runtime's memory limit" not in broken(CHILD).diagnose().hypotheses[0].summary
 
 
 def test_what_was_killed_by_the_containers_limit_is_told_once() -> None:

@@ -68,7 +68,7 @@ def test_the_host_that_a_check_of_readiness_does_not_reach_is_the_cause() -> Non
 def test_a_liveness_probe_that_fails_with_another_host_is_the_cause_and_names_that() -> None:
     top = unwell("Liveness", *MAIL).diagnose().hypotheses[0]
     assert top.cause is Cause.PROBE_MISCONFIGURED
-    assert "does not reach mail.example.com:587" in top.summary
+    assert "fails to reach mail.example.com:587" in top.summary
 
 
 def test_what_is_wrong_with_whom_a_check_does_not_reach_comes_before_the_probe() -> None:
@@ -77,7 +77,7 @@ def test_what_is_wrong_with_whom_a_check_does_not_reach_comes_before_the_probe()
     found = made.diagnose().hypotheses
     probe = next(one for one in found if "probe" in one.facts)
     assert str(found[0].object) == "Deployment/shop/db"
-    assert ("does not reach db:3306" in probe.summary, probe.confidence < 50) == (True, True)
+    assert ("fails to reach db:3306" in probe.summary, probe.confidence < 50) == (True, True)
 
 
 def test_a_probe_that_does_not_get_through_is_not_said_to_find_nobody_listening() -> None:
@@ -86,5 +86,5 @@ def test_a_probe_that_does_not_get_through_is_not_said_to_find_nobody_listening(
     lacking = {"type": "Available", "status": "False", "message": "Deployment does not have minimum availability."}
     made.deployments["orders"]["status"]["conditions"] = [lacking | {"reason": "MinimumReplicasUnavailable"}]
     found = next(one for one in made.diagnose().hypotheses if "probe" in one.facts)
-    assert "does not get through to port 8080 (no route to host)" in found.summary
+    assert "cannot reach port 8080 (no route to host)" in found.summary
     assert "minimum availability" not in f"{found.summary} {found.facts}"

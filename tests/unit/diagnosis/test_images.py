@@ -139,9 +139,9 @@ def test_runtimes_and_registries_word_it_in_many_ways(message: str, cause: Cause
 @pytest.mark.parametrize(
     ("message", "why"),
     [
-        ("x509: certificate signed by unknown authority", "does not accept the certificate"),
-        ("dial tcp: lookup registry.exmaple.com on 10.0.0.2:53: no such host", "has no address"),
-        ("dial tcp 10.0.0.5:443: i/o timeout", "does not answer"),
+        ("x509: certificate signed by unknown authority", "does not trust the registry's certificate"),
+        ("dial tcp: lookup registry.exmaple.com on 10.0.0.2:53: no such host", "does not resolve"),
+        ("dial tcp 10.0.0.5:443: i/o timeout", "is unreachable"),
     ],
 )
 def test_each_way_not_to_reach_a_registry_has_its_own_words(message: str, why: str) -> None:
@@ -153,7 +153,7 @@ def test_each_way_not_to_reach_a_registry_has_its_own_words(message: str, why: s
     ("reason", "message", "words"),
     [
         ("ErrImageNeverPull", f'Container image "{BAD}" is not present with pull policy of Never', "pull"),
-        ("InvalidImageName", f'Failed to apply default image tag "{BAD}": invalid reference format', "no reference"),
+        ("InvalidImageName", f'Failed to apply default image tag "{BAD}": invalid reference format', "not a valid"),
         ("ImagePullBackOff", PULL + "no matching manifest for linux/arm64/v8 in the manifest list entries", "platform"),
     ],
 )
@@ -171,7 +171,7 @@ def test_a_registry_that_limits_pulls_has_answered() -> None:
     web, objects = rollout_to(BAD, PULL + "429 Too Many Requests - toomanyrequests: pull rate limit")
     top = diagnose(evidence(web, *objects), incident(), NOW).hypotheses[0]
     assert (top.cause, top.facts["problem"]) == (Cause.IMAGE_REGISTRY_UNREACHABLE, "RateLimit")
-    assert "the rate limit of its registry" in top.summary
+    assert "the registry's rate limit" in top.summary
 
 
 def test_a_word_in_the_name_of_the_image_is_no_answer_of_the_registry() -> None:
@@ -231,7 +231,7 @@ def test_an_image_that_its_publisher_moved_is_named_where_it_is_now(image: str, 
     web, objects = rollout_to(image, f'Failed to pull image "{image}": rpc error: {image}: not found')
     top = diagnose(evidence(web, *objects), incident(), NOW).hypotheses[0]
     assert top.cause is Cause.IMAGE_NOT_FOUND
-    assert ("name " + now in top.facts.get("remedy", "")) is bool(now)
+    assert ("Use " + now in top.facts.get("remedy", "")) is bool(now)
 
 
 def test_a_registry_that_the_cluster_runs_itself_is_asked_why_it_does_not_answer() -> None:

@@ -110,7 +110,7 @@ def test_too_few_points_lower_the_confidence_and_are_named() -> None:
     top = found.hypotheses[0]
     assert top.cause is Cause.MEMORY_LIMIT_TOO_LOW
     assert top.confidence < 60
-    assert "too few points" in top.summary
+    assert "too few samples" in top.summary
     assert Cause.MEMORY_LEAK in {h.cause for h in found.hypotheses}
 
 
@@ -218,7 +218,7 @@ def test_the_limit_of_an_injected_container_is_not_the_workloads_to_raise() -> N
     top = diagnose(evidence(web, rs, sick), incident(), NOW).hypotheses[0]
     assert (top.cause, top.facts["container"]) == (Cause.MEMORY_LIMIT_TOO_LOW, "mesh-proxy")
     assert "suggestedMemoryLimit" not in top.facts
-    assert "does not have it" in top.summary
+    assert "is not in the template" in top.summary
 
 
 def test_a_container_without_a_limit_was_killed_for_its_node():

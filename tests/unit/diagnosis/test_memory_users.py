@@ -52,7 +52,7 @@ CELERY = " .> concurrency: {} (prefork)"
 )
 def test_processes_by_the_cores_of_a_large_node_want_a_fixed_number(cores: int, lines: list[str]) -> None:
     found = verdict(*lines, cores=cores)
-    assert f"by the {cores} CPU cores of node node-a" in found.summary
+    assert f"based on the {cores} CPU cores of node node-a" in found.summary
     assert "fixed number of workers" in found.facts["remedy"]
     assert "suggestedMemoryLimit" not in found.facts
 
@@ -88,13 +88,13 @@ def test_a_folder_on_disk_does_not_count() -> None:
 )
 def test_a_program_that_may_take_more_than_the_limit_gets_a_limit_that_holds_it(given: Any, wanted: str) -> None:
     found = verdict(**given)
-    assert f"{wanted} lets it take 2Gi" in found.summary
+    assert f"{wanted} allows 2Gi" in found.summary
     assert found.facts["suggestedMemoryLimit"] == "2731Mi"
 
 
 def test_a_share_that_leaves_nothing_for_the_rest_is_told_with_what_it_allows() -> None:
-    assert "-XX:MaxRAMPercentage=95 lets it take" in verdict(args=["-XX:MaxRAMPercentage=95"]).summary
-    assert "lets it take" not in verdict(args=["-XX:MaxRAMPercentage=70"]).summary
+    assert "-XX:MaxRAMPercentage=95 allows" in verdict(args=["-XX:MaxRAMPercentage=95"]).summary
+    assert "allows" not in verdict(args=["-XX:MaxRAMPercentage=70"]).summary
 
 
 def test_a_cache_without_a_bound_gets_one() -> None:
@@ -116,7 +116,7 @@ def test_killed_on_new_systems_alone_means_an_old_runtime(other: str, blamed: bo
 
 
 def test_a_bound_well_below_the_limit_is_no_reason() -> None:
-    assert "lets it take" not in verdict(args=["-Xmx512m"]).summary
+    assert "allows" not in verdict(args=["-Xmx512m"]).summary
 
 
 def test_series_that_do_not_fit_are_looked_for_where_they_are_made() -> None:
@@ -146,4 +146,4 @@ def test_a_program_that_may_open_any_number_of_files_takes_memory_for_each(noted
     ],
 )
 def test_a_heap_by_the_memory_of_the_node_is_to_be_bounded(line: str, blind: bool) -> None:
-    assert ("JVM does not see that limit" in verdict(line).summary) is blind
+    assert ("JVM does not detect that limit" in verdict(line).summary) is blind

@@ -74,7 +74,7 @@ def test_delay_is_less_sure_where_nobody_measures_cpu(exporter: Exporter) -> Non
     with_cpu = made.diagnose(series=together(requests, recorded(made, cadvisor))).hypotheses[0]
     assert alone.cause is with_cpu.cause is Cause.NETWORK_LATENCY
     assert alone.confidence < with_cpu.confidence
-    assert "CPU is not measured" in alone.summary
+    assert "there are no CPU metrics" in alone.summary
 
 
 @by_requests

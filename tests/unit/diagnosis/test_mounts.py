@@ -132,7 +132,7 @@ def test_a_rollout_that_waits_for_its_own_old_pod_is_told_how_to_go_on() -> None
     made = meets("FailedAttachVolume", MULTI)
     made.more.append(old_pod(made, "node-a"))
     top = made.diagnose().hypotheses[0]
-    assert "orders-old still has it on node node-a, and ends only when the new pod is ready" in top.summary
+    assert "orders-old still uses it on node node-a and terminates only when the new pod is ready" in top.summary
     assert "strategy Recreate for Deployment/orders" in top.facts["remedy"]
 
 
@@ -150,7 +150,7 @@ def test_where_a_volume_is_only_not_ready_its_storage_is_asked() -> None:
     )
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts["reason"]) == (Cause.VOLUME_MOUNT_FAILED, "StorageFull")
-    assert "Make room" in top.facts["remedy"]
+    assert "Delete unused volumes" in top.facts["remedy"]
 
 
 def test_a_node_that_alone_lacks_a_client_for_the_file_system_is_to_be_mended_itself() -> None:
@@ -178,8 +178,8 @@ def test_a_file_server_that_does_not_answer_is_named(bound: bool) -> None:
     else:
         made.pods["orders"]["spec"]["volumes"] = [{"name": "data", **nfs}]
     top = made.diagnose().hypotheses[0]
-    assert "file server 10.0.4.7 does not answer in time" in top.summary
-    assert "can node node-b reach it?" in top.facts["remedy"]
+    assert "file server 10.0.4.7 does not respond in time" in top.summary
+    assert "reachable from node node-b" in top.facts["remedy"]
 
 
 def test_a_saved_journal_of_the_kubelet_says_what_a_volume_waits_for() -> None:
@@ -222,7 +222,7 @@ def test_a_volume_that_nobody_uses_where_it_is_attached_is_released() -> None:
     ("said", "reason", "advice"),
     [
         ("/models is not a directory", "HostPathMissing", "Create /models on node node-b"),
-        ("/run/crio/crio.sock is not a socket file", "HostSocketMissing", "another runtime"),
+        ("/run/crio/crio.sock is not a socket file", "HostSocketMissing", "Each runtime"),
     ],
 )
 def test_a_path_of_the_node_is_not_looked_for_at_a_file_server(said: str, reason: str, advice: str) -> None:
@@ -236,7 +236,7 @@ def test_a_path_of_the_node_is_not_looked_for_at_a_file_server(said: str, reason
 def test_a_node_whose_name_is_not_known_is_called_its_node() -> None:
     made = meets("FailedAttachVolume", f"{ATTACH}CSINode x does not contain driver disk.example.com")
     del made.pods["orders"]["spec"]["nodeName"]
-    assert made.diagnose().hypotheses[0].facts["remedy"].count("a working pod on its node.") == 1
+    assert made.diagnose().hypotheses[0].facts["remedy"].count("a healthy pod on its node.") == 1
 
 
 @pytest.mark.parametrize(
@@ -269,4 +269,4 @@ def test_a_volume_that_is_read_only_needs_no_other_owner() -> None:
     top = made.diagnose().hypotheses[0]
     assert "dmesg" in top.facts["remedy"]
     pod["spec"]["containers"][0]["volumeMounts"][0]["readOnly"] = True
-    assert "Take readOnly from the mount at /data" in made.diagnose().hypotheses[0].facts["remedy"]
+    assert "Remove readOnly from the mount at /data" in made.diagnose().hypotheses[0].facts["remedy"]

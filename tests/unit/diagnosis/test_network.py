@@ -47,7 +47,7 @@ def test_a_little_throttling_that_slows_nothing_is_everyday_life() -> None:
     late["orders"] = (5.0, 60.0)
     found = measured(larger(), service_cpu_throttled={"orders": (0.02, 0.18)}, service_p95_latency=late)
     assert found.hypotheses[0].cause is Cause.CPU_SATURATED, told(found)
-    assert "throttled rose from 0.02 to 0.18" in found.hypotheses[0].summary
+    assert "throttled periods rose from 0.02 to 0.18" in found.hypotheses[0].summary
 
 
 def test_few_segments_that_are_sent_again_are_an_effect_of_who_has_no_processor() -> None:

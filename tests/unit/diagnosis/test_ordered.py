@@ -34,7 +34,7 @@ def test_both_wait_for_ever_and_the_way_out_keeps_the_data(status: dict[str, Any
     found = first_of_three(line, status=status)
     top = found.hypotheses[0]
     assert (top.cause, top.facts["reason"]) == (Cause.ROLLOUT_STUCK, "WaitsForOthers"), told(found)
-    assert "1 of 3 are there" in top.summary
+    assert "1 of 3 exist" in top.summary
     assert "--cascade=orphan" in top.facts["remedy"]
 
 

@@ -34,7 +34,7 @@ def asks(present: str, **mount: str) -> Hypothesis:
 def test_it_has_to_be_started_anew() -> None:
     top = asks("10.20.7.21", subPath="default.conf")
     assert (top.cause, str(top.object)) == (Cause.CONFIGURATION_CHANGED, "Deployment/shop/web")
-    assert "still asks 10.20.4.15" in top.summary
+    assert "still call 10.20.4.15" in top.summary
     assert "kubectl rollout restart deployment/web -n shop" in top.facts["remedy"]
 
 
@@ -56,5 +56,5 @@ def test_pods_that_are_not_ready_for_a_service_that_their_configuration_has_give
     made.restarts("web")
     made.logs.append(log(made.pods["web"], *["ERROR GET http://orders-old:8080/: no such host"] * 5, container="web"))
     top = made.diagnose().hypotheses[0]
-    assert ("still asks orders-old" in top.summary) is restarted
+    assert ("still call orders-old" in top.summary) is restarted
     assert ("rollout restart" in top.facts.get("remedy", "")) is restarted

@@ -127,7 +127,7 @@ REPLACED = f"$ kubectl get pods\n{HEAD}till-7d9f8c6b5d-x2k4q     0/1     Evicted
 def test_an_eviction_is_a_cause_though_nothing_names_the_node(pods):
     top = diagnosed(EVICTED + pods).hypotheses[0]
     assert top.cause is Cause.NODE_PRESSURE
-    assert top.facts["remedy"].startswith("Raise the request for memory of container till")
+    assert top.facts["remedy"].startswith("Raise the memory request of container till")
 
 
 def test_a_namespace_that_does_not_say_what_it_waits_for_gets_a_way_to_find_out():

@@ -35,7 +35,11 @@ def verdict(said: str, *lines: str, **probe: Any) -> Hypothesis:
 @pytest.mark.parametrize(
     ("said", "lines", "remedy"),
     [
-        ("HTTP probe failed with statuscode: 404", (), "a path that answers 200 without a login, instead of /ready"),
+        (
+            "HTTP probe failed with statuscode: 404",
+            (),
+            "a path that returns 200 without authentication, instead of /ready",
+        ),
         (
             "HTTP probe failed with statuscode: 400",
             ("http: TLS handshake error: client sent an HTTP request to an HTTPS server",),
@@ -51,6 +55,6 @@ def test_the_advice_names_what_to_ask_instead(said: str, lines: tuple[str, ...],
 
 def test_whoever_is_still_at_work_is_left_alone() -> None:
     found = verdict("HTTP probe failed with statuscode: 503", "INFO warming up caches 12%")
-    assert found.summary.endswith("it is still at work: warming up caches 12%")
-    assert "without a restart" in found.facts["remedy"]
-    assert "at work" not in verdict("HTTP probe failed with statuscode: 503", "INFO waiting for orders").summary
+    assert found.summary.endswith("is still starting: warming up caches 12%")
+    assert "a restart would lose its progress" in found.facts["remedy"]
+    assert "still starting" not in verdict("HTTP probe failed with statuscode: 503", "INFO waiting for orders").summary

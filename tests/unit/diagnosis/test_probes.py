@@ -365,7 +365,7 @@ def test_a_host_that_an_application_does_not_take_is_named() -> None:
     said = "Readiness probe failed: HTTP probe failed with statuscode: 400"
     made.more.append(event(made.pods["web"], "Unhealthy", said, count=9))
     top = made.diagnose().hypotheses[0]
-    assert "requests for the host shop.example" in top.summary
+    assert "rejects the host shop.example" in top.summary
     assert "httpGet.httpHeaders" in top.facts["remedy"]
 
 
@@ -401,7 +401,7 @@ def test_what_a_command_answers_tells_why_it_fails() -> None:
             "port 80",
             "/healthz",
         ),
-        ('Get "/login": stopped after 10 redirects', [], "in a circle", "/healthz"),
+        ('Get "/login": stopped after 10 redirects', [], "in a loop", "/healthz"),
         ("HTTP probe failed with statuscode: 401", ['10.0.0.1 - "GET /healthz HTTP/1.1" 302 0'], "401", "/healthz"),
     ],
 )

@@ -65,7 +65,7 @@ def first(said: str, *args: str, **more: object) -> Hypothesis:
             "failed to copy: unexpected status code 429 Too Many Requests - toomanyrequests: pull rate limit",
             "ImageRegistryUnreachable",
             "RateLimited",
-            "with a login",
+            "with credentials",
         ),
         ("pull QPS exceeded", "ImageRegistryUnreachable", "PullsPaced", "registryPullQPS"),
         (
@@ -104,7 +104,7 @@ def first(said: str, *args: str, **more: object) -> Hypothesis:
             "containerd v2.1, please rebuild the image",
             "ImageNotFound",
             "ImageFormatRefused",
-            "Build and push",
+            "Rebuild and push",
         ),
     ],
 )
@@ -127,7 +127,7 @@ def test_a_full_disk_is_the_matter_of_the_node_and_not_of_the_image() -> None:
 
 def test_a_name_with_capital_letters_is_told_as_it_should_be_written() -> None:
     top = first("", "InvalidImageName", image=f"{HOST}/Shop/web:2")
-    assert top.facts["remedy"] == f"Correct the name of the image: {HOST}/shop/web:2."
+    assert top.facts["remedy"] == f"Correct the image name: {HOST}/shop/web:2."
 
 
 def test_a_mirror_that_fails_is_named_and_not_the_registry_behind_it() -> None:
@@ -161,12 +161,12 @@ def test_a_pull_secret_that_is_missing_is_named_with_the_namespace_that_has_it()
     objects = {kinds.EVENT.resource: [*seen.of(kinds.EVENT), told], kinds.SECRET.resource: [held]}
     top = diagnose(replace(seen, objects={**seen.objects, **objects}), incident(), NOW).hypotheses[0]
     assert "pull Secret ghcr does not exist in its namespace; namespace billing has one of that name" in top.summary
-    assert top.facts["remedy"] == "Create pull Secret ghcr in namespace shop, as a copy of that in billing."
+    assert top.facts["remedy"] == "Create pull Secret ghcr in namespace shop, as a copy of the one in billing."
 
 
 def test_a_registry_without_tls_is_a_matter_of_the_runtime_and_not_of_an_address() -> None:
     top = first(f'{RESOLVE}Head "https://{HOST}/v2/": http: server gave HTTP response to HTTPS client')
-    assert "in the runtime of the nodes" in top.facts["remedy"]
+    assert "in the nodes' container runtime" in top.facts["remedy"]
 
 
 def listed(said: str) -> Hypothesis:
@@ -183,11 +183,11 @@ def listed(said: str) -> Hypothesis:
 def test_an_image_that_only_an_event_names_is_named_with_its_registry() -> None:
     top = listed(f"{HEAD}http: server gave HTTP response to HTTPS client")
     assert top.facts.get("image") == IMAGE
-    assert top.facts["remedy"].startswith(f"Give {HOST} a certificate")
+    assert top.facts["remedy"].startswith(f"Enable TLS on {HOST}")
 
 
 def test_an_image_that_is_not_found_is_a_matter_of_its_name_and_tag() -> None:
-    assert "name or the tag" in first(f"{RESOLVE}{IMAGE}: not found").facts.get("remedy", "")
+    assert "name or tag" in first(f"{RESOLVE}{IMAGE}: not found").facts.get("remedy", "")
 
 
 def test_a_full_disk_is_the_matter_of_a_node_whose_name_is_not_known_too() -> None:

@@ -227,7 +227,7 @@ def test_who_fails_since_a_restart_with_an_edited_config_map_is_not_said_to_be_r
     made.logs = [log(made.pods["orders"], *requests(410)[-410:], container="orders")]
     top = made.diagnose().hypotheses[0]
     assert (top.cause, top.facts["changedConfigMap"]) == (Cause.CONFIGURATION_CHANGED, "keys")
-    assert "was restarted with ConfigMap keys" in top.summary
+    assert "was restarted after kubectl edit changed ConfigMap keys" in top.summary
 
 
 @pytest.mark.parametrize("why", ["a claim", "a migration"])

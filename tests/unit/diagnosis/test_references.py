@@ -239,7 +239,7 @@ def test_a_workload_at_zero_that_an_alert_is_about_is_the_cause() -> None:
     found = diagnose(made.evidence(), firing, NOW)
     top = found.hypotheses[0]
     assert (top.cause, top.confidence >= 80) == (Cause.SCALED_TO_ZERO, True), told(found)
-    assert "the HPA takes over, from its minimum of 3" in top.summary
+    assert "the HPA takes over, with a minimum of 3" in top.summary
 
 
 def test_a_route_of_a_gateway_is_judged_by_what_stands_beside_its_address() -> None:

@@ -91,7 +91,7 @@ def test_a_revision_since_which_requests_take_longer_is_why_however_long_ago_it_
     found = believed(20.0, 600.0, rolled=25, query="request_latency_milliseconds")
     assert found is not None
     assert found.confidence > 80
-    assert "a request takes 600 ms, 20 ms before" in found.summary
+    assert "a request takes 600 ms, up from 20 ms" in found.summary
     assert believed(20.0, 22.0, rolled=25, query="request_latency_milliseconds") is None
 
 
@@ -157,7 +157,7 @@ def test_otherwise_a_rollout_is_no_cause(before: float | None, after: float | No
 def test_so_is_a_delay_of_its_requests_though_all_of_them_are_answered() -> None:
     found = believed(40, 1300, query="request_latency_milliseconds")
     assert found is not None
-    assert "a request takes 1300 ms, 40 ms before" in found.summary
+    assert "a request takes 1300 ms, up from 40 ms" in found.summary
 
 
 @pytest.mark.parametrize(("before", "after"), [(400, 800), (5, 60)])

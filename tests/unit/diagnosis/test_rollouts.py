@@ -301,7 +301,7 @@ def gated(*, minutes: float, condition: dict[str, str] | None) -> Evidence:
     ("condition", "why"),
     [
         ({"reason": "Unhealthy", "message": "no answer at /up"}, "Unhealthy, no answer at /up"),
-        (None, "nobody has set it"),
+        (None, "no controller has set it"),
     ],
 )
 def test_a_readiness_gate_that_stays_shut_is_named(condition: dict[str, str] | None, why: str) -> None:

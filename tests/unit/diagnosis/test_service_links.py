@@ -54,7 +54,7 @@ def verdict(
 def test_a_service_called_as_the_program_gives_it_a_port_that_is_none(line: str, called: str, variable: str) -> None:
     found = verdict(line, called=called)
     assert found.cause is Cause.DEPENDENCY_ADDRESS_WRONG
-    assert found.summary.startswith(f"{variable} comes from the Service called {called}")
+    assert found.summary.startswith(f"{variable} comes from Service {called}")
     assert "enableServiceLinks" in found.facts["remedy"]
 
 

@@ -22,7 +22,7 @@ def going(*, since: float) -> Shop:
 def test_the_one_that_does_not_listen_is_named() -> None:
     found = going(since=120).diagnose().hypotheses
     one = next(one for one in found if one.cause is Cause.ROLLOUT_STUCK)
-    assert "container updater does not end when it is told to" in one.summary
+    assert "container updater does not exit on SIGTERM" in one.summary
     assert "trap TERM" in one.facts["remedy"]
 
 

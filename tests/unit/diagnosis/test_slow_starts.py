@@ -95,7 +95,7 @@ def test_whoever_hangs_fails_or_has_served_needs_no_more_time(lines: list[str], 
 
 def test_steps_that_go_on_until_the_end_are_a_start_that_takes_long() -> None:
     steps = [f"{ago(seconds=at)} INFO step {at} done" for at in (100, 70, 40, 12)]
-    assert "gets on with its start" in verdict(steps).summary
+    assert "is making progress" in verdict(steps).summary
     silent = [f"{ago(seconds=at)} INFO step {at} done" for at in (112, 111, 110, 109)]
     assert verdict(silent).cause is not Cause.PROBE_MISCONFIGURED
 

@@ -96,7 +96,7 @@ def test_a_container_that_was_killed_below_what_it_needs_has_too_low_a_limit() -
 def test_a_recommendation_that_is_capped_says_so() -> None:
     top = asked(vpa(wish=needs("300Mi", "300Mi", "900Mi"))).hypotheses[0]
     assert (top.cause, top.confidence < 60) == (Cause.MEMORY_LIMIT_TOO_LOW, True)
-    assert "may not ask for that much" in top.summary
+    assert "its VPA is capped" in top.summary
 
 
 def test_one_that_evicts_again_and_again_is_named() -> None:
