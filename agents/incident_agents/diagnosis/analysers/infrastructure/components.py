@@ -88,6 +88,8 @@ class _Sign:
     words: str
     evidence: tuple[Citation, ...]
     remedy: str = ""
+    component: str = ""
+    """The name of the failing systemd unit or pod."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
@@ -116,7 +118,7 @@ def _finding(case: Case, signs: list[_Sign]) -> Finding:
     if top.remedy:
         facts["remedy"] = top.remedy
     if top.cause is Cause.CONTROL_PLANE_DOWN:
-        facts["component"] = top.words.split(" ", 1)[0]
+        facts["component"] = top.component
     finding = of_object(
         top.cause,
         node,
@@ -129,7 +131,7 @@ def _finding(case: Case, signs: list[_Sign]) -> Finding:
     return replace(finding, depends_on=_asked(case, top.cause))
 
 
-_UNSET = re.compile(r"cni (?:plugin not|config un)initialized", re.IGNORECASE)
+_UNSET = re.compile(r"NetworkPluginNotReady|cni (?:plugin not|config un)initialized", re.IGNORECASE)
 """What containerd and CRI-O say while there is no configuration: https://github.com/containerd/go-cni/blob/main/errors.go"""
 
 
@@ -162,7 +164,8 @@ def _by_unit(case: Case) -> Iterator[_Sign]:
     for unit in stopped(case):
         cause = _UNITS.get(unit.name)
         if cause is not None:
-            yield _Sign(unit.node, cause, 95, f"{unit.name}.service is {unit.state}", unit.cited)
+            service = f"{unit.name}.service"
+            yield _Sign(unit.node, cause, 95, f"{service} is {unit.state}", unit.cited, component=service)
 
 
 def _by_pod(case: Case) -> Iterator[_Sign]:
@@ -177,7 +180,9 @@ def _by_pod(case: Case) -> Iterator[_Sign]:
             said, remedy = _own_words(case, pod)
             node = _with_address(case, said.value) or node if said is not None else node
             words = f"{fields.name(pod)}: {gist(said.value) if said is not None else troubles[0].reason}"
-            yield _Sign(node, cause, 88, words, (state, said) if said is not None else (state,), remedy)
+            yield _Sign(
+                node, cause, 88, words, (state, said) if said is not None else (state,), remedy, fields.name(pod)
+            )
 
 
 def _silent(node: Object, troubles: Sequence[pods.Trouble]) -> bool:
@@ -324,7 +329,6 @@ def _by_reach(case: Case) -> Iterator[_Sign]:
 _PLUGINS = re.compile(r"flannel|calico|cilium|weave|canal|antrea|kube-router|kindnet|aws-node|ovn", re.IGNORECASE)
 
 
-_UNSET = re.compile(r"NetworkPluginNotReady|cni (plugin not|config un)initialized", re.IGNORECASE)
 _INSTALL = (
     "Install a network plugin (Flannel, Calico, Cilium) for the range that the cluster was made with "
     "(--pod-network-cidr); nodes are ready once it runs."

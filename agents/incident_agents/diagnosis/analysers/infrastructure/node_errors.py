@@ -40,6 +40,7 @@ _SURE, _OFTEN, _ONCE = 86, 56, 46
 _RECENT = timedelta(days=1)
 """A kernel's log goes back to its start, and tells times of its own zone."""
 _MEMORY = "NodeOutOfMemory"
+_SUMMARY_PREFIX = "node {node} "
 _PROBLEMS = re.compile(
     r"KernelDeadlock|ReadonlyFilesystem|CorruptDockerOverlay2|DockerHung|CPULockup|XfsShutdown|"
     r"Frequent(?:Kubelet|Docker|Containerd)Restart|FrequentUnregisterNetDevice"
@@ -110,7 +111,7 @@ def _together(found: list[Finding]) -> Finding:
     """The surest, with what the next one says: a disk that fails takes its file system with it."""
     first, *others = sorted(found, key=lambda one: -one.confidence)
     for other in others[:1]:
-        words = other.summary.removeprefix(f"node {other.object.name if other.object else ''} ")
+        words = other.summary.removeprefix(_SUMMARY_PREFIX.format(node=other.object.name if other.object else ""))
         return replace(first, summary=f"{first.summary}; it also {words}", evidence=(*first.evidence, *other.evidence))
     return first
 
@@ -157,7 +158,7 @@ def _finding(case: Case, node: Object, error: KnownError, cited: list[Citation])
         cause,
         node,
         confidence=_SURE if missed else _OFTEN if len(cited) > 1 else _ONCE,
-        summary=f"node {name} {words}",
+        summary=_SUMMARY_PREFIX.format(node=name) + words,
         evidence=list(dict.fromkeys(cited[-4:])),
         facts={fact: value for fact, value in facts.items() if value and fact in KNOWN[cause]},
         about=touched(case, node) | suffering,
