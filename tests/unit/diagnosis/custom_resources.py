@@ -736,7 +736,7 @@ PAUSES = [
             ),
         ],
         "Application/shop/web",
-        "synced by hand only",
+        "automated sync disabled",
         "argocd app sync web",
         {"alertname": "ArgoCdAppOutOfSync", "name": "web"},
     ),

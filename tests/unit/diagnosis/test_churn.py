@@ -41,7 +41,7 @@ def test_a_template_in_which_one_mark_is_changed_again_and_again(
     held = evidence(None, web, *sets, pod(sets[-1], "aaaaa", age=60), pod(sets[-1], "bbbbb", age=60))
     top = diagnose(held, None, NOW).hypotheses[0]
     assert (top.cause is Cause.REMOVED_BY_CONTROLLER) is restless
-    assert not restless or "who writes SECRET issued" in top.facts["remedy"]
+    assert not restless or "updates SECRET issued" in top.facts["remedy"]
 
 
 def test_a_variable_that_was_set_and_taken_back_twice_is_not_the_work_of_a_tool() -> None:

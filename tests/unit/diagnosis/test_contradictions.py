@@ -84,7 +84,7 @@ def test_an_autoscaler_whose_work_is_undone_is_told_by_whom() -> None:
     top = diagnose(evidence(None, *scaled_back(3)), incident(), NOW).hypotheses[0]
     assert (top.cause, top.facts["reason"]) == (Cause.HPA_CANNOT_SCALE, "ReplicasContested")
     assert "Flux" in top.summary
-    assert "Take replicas out of the manifest" in top.facts["remedy"]
+    assert "Remove spec.replicas from the manifest" in top.facts["remedy"]
 
 
 def test_an_autoscaler_that_scales_down_itself_is_well() -> None:

@@ -78,7 +78,7 @@ def test_no_node_is_added_because_the_autoscaler_may_not() -> None:
     )
     top = first(*objects, logs=logs, nodes=(node(),), said="0/1 nodes are available: 1 Insufficient cpu.")
     assert (top.cause, top.object and top.object.name) == (Cause.APPLICATION_ERROR, "cluster-autoscaler")
-    assert "Allow autoscaling:DescribeTags" in top.facts["remedy"]
+    assert "Grant autoscaling:DescribeTags" in top.facts["remedy"]
 
 
 @pytest.mark.parametrize("said", ["I0303 11:59:00.1       1 main.go:1] up", UNSIGNED.replace("E0", "I0")])

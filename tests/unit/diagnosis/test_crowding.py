@@ -42,7 +42,7 @@ def test_whoever_has_most_processes_of_a_node_is_to_blame_and_not_who_gets_none(
 def test_dead_processes_that_nobody_is_known_for_are_a_matter_of_the_node() -> None:
     top = verdict("web", notes=(ZOMBIES,))
     assert str(top.object) == "Node/node-a"
-    assert "31000 processes of chrome are dead" in top.summary
+    assert "31000 zombie processes of chrome" in top.summary
 
 
 def test_two_on_one_node_that_get_none_point_to_the_node_and_one_alone_to_itself() -> None:

@@ -50,7 +50,7 @@ def test_an_autoscaler_that_counts_the_pods_of_others_is_told_whose() -> None:
     top = diagnose(found, incident(), NOW).hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.HPA_CANNOT_SCALE, "Job/shop/reindex")
     assert "its selector app=web matches the pods of Job/shop/reindex as well" in top.summary
-    assert "other labels than app=web" in top.facts["remedy"]
+    assert "do not match app=web" in top.facts["remedy"]
 
 
 def movable(

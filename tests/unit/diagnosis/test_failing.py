@@ -158,8 +158,8 @@ def test_a_job_that_broke_off_is_told_with_who_fails_since(began, told_of):
     made.logs.append(log(made.pods["orders"], *timed(*[SERVED] * 30, *[EXCEPTION] * 20), container="orders"))
     found = work_up(made.evidence(), None, NOW).diagnosis.hypotheses
     top = next(one for one in found if one.cause is Cause.JOB_FAILED)
-    assert ("fails since it ran" in top.summary and "customer is null" in top.summary) is told_of
-    assert top.facts.get("remedy", "").startswith("Finish or take back") is told_of
+    assert ("failing since the Job ran" in top.summary and "customer is null" in top.summary) is told_of
+    assert top.facts.get("remedy", "").startswith("Manually complete or revert") is told_of
 
 
 def test_a_pool_that_empties_right_after_a_release_is_told_with_that_release() -> None:

@@ -25,7 +25,7 @@ def found(*lines: str, age: float = 1800) -> list[Finding]:
 def test_what_came_right_before_is_to_be_stopped_first() -> None:
     (told,) = found(LISTS, REFUSED)
     assert "from each of its 4 pods" in told.summary
-    assert told.facts["remedy"].startswith("Stop it first: kubectl delete deployment agent")
+    assert told.facts["remedy"].startswith("Stop the load first: kubectl delete deployment agent")
 
 
 @pytest.mark.parametrize(

@@ -51,8 +51,8 @@ def test_karpenter_is_known_by_its_words_where_a_table_of_events_names_no_source
 @pytest.mark.parametrize(
     ("message", "named", "helps"),
     [
-        ("Pod was terminated in response to imminent node shutdown.", "node shutdown", "on demand"),
-        ("", "from outside, the", "podFailurePolicy"),
+        ("Pod was terminated in response to imminent node shutdown.", "node shutdown", "on-demand"),
+        ("", "externally; the", "podFailurePolicy"),
     ],
 )
 def test_a_pod_whose_condition_has_no_reason_tells_by_its_message_what_ended_it(

@@ -80,12 +80,12 @@ def test_a_job_whose_pods_were_ended_from_outside_is_not_blamed_on_its_program()
     taken = [evicted(failing, "1"), evicted(failing, "2")]
     top = diagnose(evidence(failing, *taken), incident("KubeJobFailed"), NOW).hypotheses[0]
     assert top.cause is Cause.JOB_FAILED
-    assert "ended from outside (PreemptionByScheduler)" in top.summary
+    assert "terminated externally (PreemptionByScheduler)" in top.summary
     assert "PreemptionByScheduler" in [cited.value for cited in top.evidence]
 
     by_itself = failed_pod(failing, 1)
     mixed = diagnose(evidence(failing, taken[0], by_itself), incident("KubeJobFailed"), NOW).hypotheses[0]
-    assert "from outside" not in mixed.summary
+    assert "externally" not in mixed.summary
 
 
 def test_a_cron_job_whose_last_jobs_failed_is_to_be_acted_on() -> None:
@@ -236,7 +236,7 @@ def test_a_job_whose_sidecar_goes_on_running_is_told_what_keeps_it() -> None:
     done = running("export", ready=False, state=ended(0, "Completed", since=6000))
     top = diagnose(evidence(job, pod(job, "a", done, running("proxy"))), incident(), NOW).hypotheses[0]
     assert top.cause is Cause.JOB_FAILED
-    assert "its work is done, but the sidecar proxy goes on running" in top.summary
+    assert "its work is done, but the sidecar proxy is still running" in top.summary
     assert "native sidecar" in top.facts["remedy"]
 
 

@@ -46,7 +46,7 @@ def test_an_alert_that_names_what_ails_a_node_is_the_cause(name: str, summary: s
 
 def test_what_only_fills_up_is_a_suspicion() -> None:
     told = found("NodeHighNumberConntrackEntriesUsed", "", "node-b 80.1% of conntrack entries are used.")
-    assert [h.confidence < BAR for h in told if "soon" in h.summary] == [True]
+    assert [h.confidence < BAR for h in told if "is close to" in h.summary] == [True]
 
 
 def test_an_alert_about_a_node_that_is_not_there_names_no_cause() -> None:

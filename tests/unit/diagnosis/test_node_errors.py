@@ -166,7 +166,7 @@ def test_a_clock_that_was_set_back_explains_who_is_not_known_any_more() -> None:
     saved = Note("journal-cp-1", ("cp-1 chronyd[702]: System clock was stepped by -172797.418201 seconds",))
     top = made.diagnose(notes=[saved]).hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.NODE_CLOCK_SKEWED, "Node/cp-1")
-    assert "delete their pods" in top.facts["remedy"]
+    assert "delete the pods" in top.facts["remedy"]
 
 
 def test_a_runtime_that_can_make_no_sandbox_tells_of_its_nodes_disk() -> None:
@@ -203,7 +203,7 @@ def test_what_was_saved_on_a_node_that_nobody_names_is_told() -> None:
 def test_what_a_node_says_of_one_trouble_is_told_together() -> None:
     lines = ("Buffer I/O error on dev vdb1, logical block 7", "EXT4-fs (vdb1): Remounting filesystem read-only")
     found = shop().diagnose(notes=[Note("dmesg.node-b", lines * 2)]).hypotheses[0]
-    assert all(words in found.summary for words in ("a disk that fails", "read-only"))
+    assert all(words in found.summary for words in ("a failing disk", "read-only"))
     assert "replace the disk" in found.facts["remedy"]
 
 

@@ -144,7 +144,7 @@ def test_who_takes_the_memory_of_a_node_without_a_limit_is_named_and_not_who_is_
     measured = series("container_memory_working_set_bytes", [13.0 * 2**30] * 20, **labels)
     found = made.diagnose(series={"container_memory_working_set_bytes": measured.series})
     assert str(found.hypotheses[0].object) == "Deployment/shop/db", told(found)
-    assert "has no memory limit and takes 13Gi of node node-a" in found.hypotheses[0].summary
+    assert "has no memory limit and uses 13Gi on node node-a" in found.hypotheses[0].summary
 
 
 def test_a_pod_that_cannot_end_on_a_silent_node_is_named_with_what_releases_it() -> None:

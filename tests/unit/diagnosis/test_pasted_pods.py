@@ -113,5 +113,5 @@ $ kubectl get events
 LAST SEEN   TYPE      REASON                   OBJECT     MESSAGE
 20s         Warning   FailedCreatePodSandBox   pod/cart   Failed to create pod sandbox: Aborting journal on device sda1
 """).hypotheses[0]
-    assert "its node has a file system with errors" in top.summary
+    assert "its node has a file system that became read-only" in top.summary
     assert "kubectl drain NODE" in top.facts["remedy"]

@@ -141,7 +141,7 @@ status:
 
 
 def test_a_resource_that_is_ready_is_not_said_not_to_be() -> None:
-    assert first(ARCHIVING).summary.startswith("Cluster ledger is ready, but says: ")
+    assert first(ARCHIVING).summary.startswith("Cluster ledger is ready, but reports: ")
 
 
 @pytest.mark.parametrize(("pod", "own"), [("ledger-2", True), ("ledger-old-2", False)])
@@ -259,7 +259,7 @@ def test_what_vault_says_of_a_refused_login_counts_more_than_its_status() -> Non
 @pytest.mark.parametrize("kind", ["Rollout", "AnalysisRun"])
 def test_a_query_without_data_is_checked_before_that_is_accepted(kind: str) -> None:
     remedy = tools.remedy(tools.typed(kind), "slice index out of range", final=True)["remedy"]
-    assert remedy.index("Run it by hand") < remedy.index("len(result) == 0")
+    assert remedy.index("Test the query") < remedy.index("len(result) == 0")
 
 
 def test_a_full_volume_of_an_operator_is_enlarged_in_its_resource() -> None:

@@ -24,12 +24,12 @@ TAINT = "0/2 nodes are available: 2 node(s) had untolerated taint {node-role.kub
         (
             SELECTOR,
             {"nodeSelector": {"failure-domain.beta.kubernetes.io/zone": "a"}},
-            "Write topology.kubernetes.io/zone instead",
+            "with topology.kubernetes.io/zone in",
         ),
         (APART, {}, "maxSurge: 0"),
         (SPREAD, {}, "matchLabelKeys"),
-        (VOLUME, {}, "in another zone, or on another node"),
-        (TAINT, {"tolerations": [{"key": "node-role.kubernetes.io/master"}]}, "Let it tolerate"),
+        (VOLUME, {}, "in another zone or on another node"),
+        (TAINT, {"tolerations": [{"key": "node-role.kubernetes.io/master"}]}, "Add a toleration"),
     ],
 )
 def test_the_remedy_names_the_rule(message: str, spec: dict[str, Any], remedy: str) -> None:
@@ -60,7 +60,7 @@ def test_a_pod_that_waits_for_what_its_predecessor_holds_needs_another_strategy(
     objects = [owner] if owner is not top else []
     seen = evidence(top, *objects, pod(owner, "old"), pending(owner, "new", message))
     found = diagnose(seen, incident(), NOW).hypotheses[0]
-    assert "its rollout wants one pod more" in found.summary
+    assert "the rollout needs a surge pod" in found.summary
     assert "maxSurge: 0" in found.facts["remedy"]
     assert field in found.facts["remedy"]
 
@@ -69,7 +69,7 @@ def test_a_pod_that_waits_for_what_its_predecessor_holds_needs_another_strategy(
     ("key", "remedy"),
     [
         ("example.com/rack", "kubectl label nodes NODE example.com/rack=VALUE"),
-        ("failure-domain.beta.kubernetes.io/zone", "Write topology.kubernetes.io/zone as topologyKey"),
+        ("failure-domain.beta.kubernetes.io/zone", "topologyKey of Deployment/web to topology.kubernetes.io/zone"),
     ],
 )
 def test_a_label_to_spread_by_that_no_node_has_is_named(key: str, remedy: str) -> None:

@@ -15,7 +15,7 @@ DEVICE = "Allocate failed due to no healthy devices present; cannot allocate unh
 @pytest.mark.parametrize(
     ("reason", "message", "cause", "advice"),
     [
-        ("OutOfcpu", CPU, Cause.NODE_PRESSURE, "has less cpu left"),
+        ("OutOfcpu", CPU, Cause.NODE_PRESSURE, "has less free cpu"),
         ("UnexpectedAdmissionError", DEVICE, Cause.NODE_FAULTY, "device plugin for nvidia.com/gpu"),
     ],
 )
@@ -32,7 +32,7 @@ def test_the_node_is_what_refuses_them(reason: str, message: str, cause: Cause, 
     assert advice in top.facts["remedy"]
 
 
-@pytest.mark.parametrize(("bound", "advice"), [("node-a", "Replace nodeName"), ("", "If spec.nodeName")])
+@pytest.mark.parametrize(("bound", "advice"), [("node-a", "Replace nodeName"), ("", "If the template")])
 def test_a_workload_that_may_name_its_node_is_to_leave_the_choice_to_the_scheduler(bound: str, advice: str) -> None:
     web = deployment(replicas=1, ready=0)
     made = replica_set(web, "6d4b", replicas=1, ready=0)

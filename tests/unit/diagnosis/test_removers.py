@@ -65,7 +65,7 @@ def test_a_janitor_that_deletes_what_others_need_says_so_in_an_event() -> None:
     made.more.append(by("kube-janitor", event(deployed(), "TimeToLiveExpired", said, kind="Normal")))
     top = first(made)
     assert (top.cause, top.object and top.object.name) == (Cause.REMOVED_BY_CONTROLLER, "printer")
-    assert "the label that is wanted" in top.facts["remedy"]
+    assert "the required label" in top.facts["remedy"]
 
 
 def test_who_prunes_says_so_in_its_log() -> None:

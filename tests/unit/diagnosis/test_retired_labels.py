@@ -22,7 +22,7 @@ def found(*labels: str) -> list[Finding]:
 def test_the_resource_is_named_with_the_label_that_nodes_have_now() -> None:
     (told,) = found(NEW)
     assert str(told.object) == "BGPPeer/shop/reflectors"
-    assert f"Write {NEW}" in told.facts["remedy"]
+    assert f"selector to {NEW}" in told.facts["remedy"]
 
 
 def test_nothing_is_said_while_nodes_have_it_or_none_has_what_came_after() -> None:

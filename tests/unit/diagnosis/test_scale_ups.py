@@ -32,12 +32,12 @@ def first(
         (
             ("NotTriggerScaleUp", "pod didn't trigger scale-up: 1 max node group size reached"),
             "GroupAtMaximum",
-            "Raise the maximum of the node group",
+            "Raise the maximum size of the node group",
         ),
         (
             ("NotTriggerScaleUp", "pod didn't trigger scale-up: 2 Insufficient memory"),
             "NodeUnsuited",
-            "requests, selector, tolerations",
+            "requests, selector or tolerations",
         ),
         (
             (
@@ -89,7 +89,7 @@ def test_a_taint_that_somebody_takes_off_is_not_to_be_tolerated() -> None:
 
 def test_who_was_preempted_is_told_so() -> None:
     top = first(("Preempted", "Preempted by pod 12ab on node node-a"))
-    assert "a pod of higher priority took the place of one before it" in top.summary
+    assert "preempted by a pod of higher priority" in top.summary
     assert "PriorityClass" in top.facts["remedy"]
 
 
@@ -99,7 +99,7 @@ def test_a_node_that_was_asked_for_long_ago_will_not_come_by_itself() -> None:
     waits = pending(made, "abcde", FULL)
     asked = event(waits, "TriggeredScaleUp", "pod triggered scale-up: [{ng-1 2->3 (max: 5)}]", age=2400)
     found = evidence(web, made, waits, asked, node())
-    assert "40 min ago, and none has come" in diagnose(found, incident(), NOW).hypotheses[0].summary
+    assert "40 min ago, but none has joined" in diagnose(found, incident(), NOW).hypotheses[0].summary
     line = "Status Reason: The image id 'ami-1' does not exist. Launching EC2 instance failed."
     found = replace(found, notes=(Note("activities", (line,)),))
     assert "The image id 'ami-1' does not exist" in diagnose(found, incident(), NOW).hypotheses[0].facts["remedy"]
@@ -109,7 +109,7 @@ def test_without_addresses_no_machine_of_another_kind_helps() -> None:
     said = "Node scale up in zones a, b associated with this pod failed: IP space exhausted. Pod is at risk."
     top = first(("FailedScaleUp", said))
     assert top.facts["reason"] == "AddressesUsedUp"
-    assert "another range of pods" in top.facts["remedy"]
+    assert "Add a pod IP range" in top.facts["remedy"]
 
 
 @pytest.mark.parametrize(

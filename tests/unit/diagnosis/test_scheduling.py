@@ -231,8 +231,8 @@ def test_a_release_is_taken_back_for_want_of_room_only_if_it_asks_for_more(
     [
         ("topology.kubernetes.io/zone", "zone z-3", "Add a node in zone z-3"),
         ("topology.ebs.csi.aws.com/zone", "zone z-3", "Add a node in zone z-3"),
-        ("kubernetes.io/hostname", "node z-3", "Bring node z-3 back"),
-        ("kubernetes.io/hostname", "node node-a", "See what keeps the pod from node node-a"),
+        ("kubernetes.io/hostname", "node z-3", "Restore node z-3"),
+        ("kubernetes.io/hostname", "node node-a", "Check why the pod cannot run on node node-a"),
     ],
 )
 def test_where_the_volume_is_that_no_node_can_reach_is_said(key: str, place: str, remedy: str) -> None:
@@ -245,7 +245,7 @@ def test_where_the_volume_is_that_no_node_can_reach_is_said(key: str, place: str
     volume |= {"spec": {"nodeAffinity": {"required": {"nodeSelectorTerms": terms}}}}
     top = diagnose(evidence(web, *objects, claim, volume), incident(), NOW).hypotheses[0]
     assert top.cause is Cause.UNSCHEDULABLE_VOLUME
-    assert f"whose volume is at {place}" in top.summary
+    assert f"whose volume is tied to {place}" in top.summary
     assert top.facts["remedy"].startswith(remedy)
 
 
@@ -270,7 +270,7 @@ def test_who_took_the_place_of_a_pod_is_told_with_what_puts_him_first(default: b
     more = [taker, class_ | {"value": 1000000, "globalDefault": default}, taken]
     top = diagnose(evidence(None, web, *objects, *more), incident(), NOW).hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.UNSCHEDULABLE_RESOURCES, object_)
-    assert "took the place of one before it, by its higher priority (PriorityClass reports)" in top.summary
+    assert "which has a higher priority (PriorityClass reports)" in top.summary
     assert ("globalDefault" in top.facts["remedy"]) is default
 
 
@@ -291,7 +291,7 @@ def test_who_has_a_port_of_the_nodes_already_is_named() -> None:
     other = pod(replica_set(deployment("agent"), "7f9c8d5b44"), "fghij")
     other["spec"]["containers"][0]["ports"] = taken
     found = diagnose(evidence(None, web, *objects, deployment("agent"), other), incident(), NOW).hypotheses[0]
-    assert "has port 9100 of the nodes already" in found.facts["remedy"]
+    assert "already uses host port 9100" in found.facts["remedy"]
 
 
 def test_a_crowd_that_has_reserved_most_of_the_room_is_told() -> None:
@@ -304,7 +304,7 @@ def test_a_crowd_that_has_reserved_most_of_the_room_is_told() -> None:
         made.pods[f"demo-{n}"] = demo
     made.pods["web"] = pending(made.more[2], "abcde", "0/2 nodes are available: 2 Insufficient memory.")
     found = next(h for h in made.diagnose().hypotheses if h.cause is Cause.UNSCHEDULABLE_RESOURCES)
-    assert "20 pods (as demo-0 in namespace demos) have reserved 62% of it" in found.summary
+    assert "20 pods (such as demo-0 in namespace demos) have reserved 62% of it" in found.summary
 
 
 def test_a_cordoned_node_with_room_comes_before_the_full_ones() -> None:

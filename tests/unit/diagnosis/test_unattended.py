@@ -39,9 +39,9 @@ def told(*more: Object, minutes: float = 30, **status: Any) -> list[tuple[int, s
 @pytest.mark.parametrize(
     ("more", "advice"),
     [
-        ([], "Install the controller that serves cert-manager.io"),
-        (operator(0), "Scale it up: kubectl scale Deployment/cert-manager"),
-        (operator(WATCH_NAMESPACE="payments"), "watch namespace shop too"),
+        ([], "Install or start the controller for cert-manager.io"),
+        (operator(0), "Scale up the controller: kubectl scale Deployment/cert-manager"),
+        (operator(WATCH_NAMESPACE="payments"), "also watch namespace shop"),
     ],
     ids=["there is none", "it is switched off", "it watches others"],
 )
@@ -75,4 +75,4 @@ def test_one_that_waits_for_the_lead_of_another_looks_at_nothing_for_ever() -> N
         (one.confidence, one.facts["remedy"]) for one in unattended(Case(made.evidence(), None, NOW))
     ]
     assert confidence > 80
-    assert "Give Deployment/cert-manager a lease of its own" in remedy
+    assert "Give Deployment/cert-manager its own lease" in remedy

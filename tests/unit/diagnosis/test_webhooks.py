@@ -80,9 +80,9 @@ def test_why_the_workload_behind_it_is_down_is_the_cause() -> None:
 @pytest.mark.parametrize(
     ("why", "does"),
     [
-        (AUTHORITY, "Restart it, so that it shows its new certificate: kubectl rollout restart deployment/guard"),
-        (EXPIRED, "Renew its certificate, then restart it"),
-        (LATE, "a firewall or a NetworkPolicy"),
+        (AUTHORITY, "Restart the webhook to load its new certificate: kubectl rollout restart deployment/guard"),
+        (EXPIRED, "Renew the webhook's certificate, then restart it"),
+        (LATE, "a firewall or NetworkPolicy"),
     ],
 )
 def test_who_runs_and_fails_nevertheless_is_told_with_what_helps(why: str, does: str) -> None:
@@ -93,7 +93,7 @@ def test_who_runs_and_fails_nevertheless_is_told_with_what_helps(why: str, does:
 
 def test_a_certificate_that_came_after_the_pods_is_told() -> None:
     later = first(*refused(AUTHORITY), *guard(), configuration(ago(minutes=40)))
-    assert "was changed at 11:20 UTC, and its pods have run since before" in later.summary
+    assert "was changed at 11:20 UTC, after the webhook pods started" in later.summary
     assert "was changed" not in first(*refused(AUTHORITY), *guard(), configuration(ago(days=3))).summary
 
 
@@ -153,7 +153,7 @@ def test_a_program_that_cannot_create_something_for_it_tells_of_it_in_its_log() 
     made.logs.append(log(made.pods["orders"], *[f'{{"level": "error", "error": "{line}"}}'] * 3, container="orders"))
     top = made.diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.ADMISSION_REFUSED, "Deployment/shop/guard"), top.summary
-    assert "creates nothing for Deployment/shop/orders" in top.summary
+    assert "cannot create objects for Deployment/shop/orders" in top.summary
 
 
 def test_a_custom_resource_that_could_not_create_something_for_it_says_so() -> None:
@@ -163,4 +163,4 @@ def test_a_custom_resource_that_could_not_create_something_for_it_says_so() -> N
     made.more.append(resource("helm.toolkit.fluxcd.io/v2", "HelmRelease", "web", status=status))
     top = made.diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.ADMISSION_REFUSED, "Deployment/shop/guard"), top.summary
-    assert "creates nothing for HelmRelease/shop/web" in top.summary
+    assert "cannot create objects for HelmRelease/shop/web" in top.summary

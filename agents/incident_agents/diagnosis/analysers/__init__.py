@@ -1,4 +1,4 @@
-"""The analysers, one noun a file. A new one has a ``QUESTION``, ``analyse(case)`` and a test; its file is enough."""
+"""The analyser registry. Any module below this package with a ``QUESTION`` and ``analyse(case)`` is an analyser."""
 
 from __future__ import annotations
 
@@ -17,20 +17,22 @@ ORDER = """
     external forward_proxies breakers dependencies slow jobs keys nodes components proxying control_plane volumes
     claims
 """
-"""Findings of equal confidence keep this order; those of analysers that are not in it come last."""
+"""Tie-break order for findings of equal confidence. Unlisted analysers come last."""
 
 
-_NAMES = {"application_errors": "limits", "dns": "resolution", "ingress": "routes", "port_conflicts": "ports"}
-"""Of files whose analysers have another name in reports."""
+_NAME_OVERRIDES = {"application_errors": "limits", "dns": "resolution", "ingress": "routes", "port_conflicts": "ports"}
+"""Analyser names that differ from the module name."""
 
 
-def _found() -> dict[str, Analyser]:
+def _discover_analysers() -> dict[str, Analyser]:
     files = (name for _, name, is_package in pkgutil.walk_packages(__path__, f"{__name__}.") if not is_package)
-    found = [cast(Analyser, module) for module in map(importlib.import_module, files) if hasattr(module, "QUESTION")]
-    by_file = {analyser.__name__.rpartition(".")[2]: analyser for analyser in found}
+    analysers = [
+        cast(Analyser, module) for module in map(importlib.import_module, files) if hasattr(module, "QUESTION")
+    ]
+    by_file = {analyser.__name__.rpartition(".")[2]: analyser for analyser in analysers}
     order = dict.fromkeys(file for file in (*ORDER.split(), *by_file) if file in by_file)
-    return {_NAMES.get(file, file): by_file[file] for file in order}
+    return {_NAME_OVERRIDES.get(file, file): by_file[file] for file in order}
 
 
-ALL: Mapping[str, Analyser] = _found()
-"""By the names that reports have for them, which are public."""
+ALL: Mapping[str, Analyser] = _discover_analysers()
+"""All analysers, keyed by the public name used in reports."""

@@ -1,4 +1,4 @@
-"""The API server refuses pods: policies, quotas, namespaces that are going."""
+"""Analysers for requests that the API server rejects: admission policies, quotas and terminating namespaces."""
 
 from incident_commander.moved import names_of
 

@@ -1,7 +1,7 @@
-"""The API server refuses the pods of a workload: no account, Pod Security, a policy, a webhook, a namespace that goes.
+"""Pods rejected for a missing ServiceAccount, Pod Security, a policy, a webhook or a terminating namespace.
 
-Quotas have their own analyser. What was refused once and exists by now is start-up noise: roll-outs create accounts
-and Deployments together, and the controller tries again.
+Quotas have their own analyser. A rejection for a ServiceAccount that now exists is ignored: rollouts create
+ServiceAccounts and Deployments together, and the controller retries.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.REPLICA_SET,), events=True),
 )
 
-_ACCOUNT = re.compile(r'service ?account "?(?P<name>[a-z0-9][-a-z0-9./]{0,252})"? not found', re.IGNORECASE)
+_ACCOUNT_NOT_FOUND = re.compile(r'service ?account "?(?P<name>[a-z0-9][-a-z0-9./]{0,252})"? not found', re.IGNORECASE)
 _POD_SECURITY = re.compile(r'violates PodSecurity "(?P<policy>[^"]{1,100})": (?P<what>[^\n]*)')
 _WEBHOOK = re.compile(r'(?:admission webhook|failed calling webhook) "(?P<name>[^"]{1,253})"(?P<what>[^\n]*)')
 _SILENT = re.compile(
@@ -46,42 +46,48 @@ _SILENT = re.compile(
 _POLICY = re.compile(r"ValidatingAdmissionPolicy '(?P<name>[^']{1,253})'(?P<what>[^\n]*)")
 _LIMIT_RANGE = re.compile(r"(?:maximum|minimum) [a-z./-]+ usage per (?:Container|Pod|PersistentVolumeClaim) is [^\n]*")
 _TERMINATING = re.compile(r"because it is being terminated|namespace [^\n]{1,260} is being terminated")
-_OF_HOST = re.compile(r"host namespaces|hostPath|hostPort|privileged \(")
-"""No securityContext makes that allowed below the level privileged:
-https://kubernetes.io/docs/concepts/security/pod-security-standards/"""
+_HOST_ACCESS = re.compile(r"host namespaces|hostPath|hostPort|privileged \(")
+"""Violations that only the privileged level allows, regardless of the securityContext:
+https://kubernetes.io/docs/concepts/security/pod-security-standards/
+"""
 _SECURITY_CONTEXT = re.compile(r"unable to validate against any (?:security context constraint|pod security policy)")
-_OVERHEAD = re.compile(r'(?:RuntimeClass|PriorityClass) (?:with name )?"?(?P<name>[^"\s]{1,253})"? (?:was )?not found')
-_UNSEEN_ACCOUNT = 86
-"""Nobody could say whether the account exists."""
+_CLASS_NOT_FOUND = re.compile(
+    r'(?:RuntimeClass|PriorityClass) (?:with name )?"?(?P<name>[^"\s]{1,253})"? (?:was )?not found'
+)
+_UNCONFIRMED_CONFIDENCE = 86
+"""The confidence when the ServiceAccount's absence could not be confirmed."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Reason:
     cause: Cause
     confidence: int
-    words: str
+    description: str
     facts: dict[str, str] = field(default_factory=dict)
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose pods are refused for another reason than a quota, and for each command."""
+    """Yield a finding for each failed command and each workload whose pods are rejected, except by a quota."""
     yield from refused(case)
     for workload in case.workloads:
-        heard = list(refusals(case, workload))
-        for refusal in heard:
+        rejections = list(refusals(case, workload))
+        for refusal in rejections:
             if failed_call(refusal.message) is not None:
-                break  # who is behind that webhook is another question
-            if (reason := _reason(case, workload, refusal)) is not None:
-                yield _finding(case, workload, [refusal.citation], reason)
+                break  # handled by the webhooks analyser
+            if (reason := _classify_rejection(case, workload, refusal)) is not None:
+                yield _build_finding(case, workload, [refusal.citation], reason)
                 break
-        if all_read(case.evidence, kinds.POD) and not any(r.message for r in heard) and never_made(workload):
-            named = fields.text(workload.object, "spec", "template", "spec", "serviceAccountName")
-            if named not in ("", "default") and (sure := _account(case, workload, named)) > _UNSEEN_ACCOUNT:
-                yield _finding(case, workload, [], _without_account(named, sure - 6))
+        if all_read(case.evidence, kinds.POD) and not any(r.message for r in rejections) and never_made(workload):
+            account = fields.text(workload.object, "spec", "template", "spec", "serviceAccountName")
+            if (
+                account not in ("", "default")
+                and (confidence := _score_missing_account(case, workload, account)) > _UNCONFIRMED_CONFIDENCE
+            ):
+                yield _build_finding(case, workload, [], _build_missing_account_reason(account, confidence - 6))
 
 
-def _finding(case: Case, workload: Workload, said: list[Citation], reason: _Reason) -> Finding:
-    evidence = list(said)
+def _build_finding(case: Case, workload: Workload, citations: list[Citation], reason: _Reason) -> Finding:
+    evidence = list(citations)
     if reason.cause is Cause.SERVICE_ACCOUNT_MISSING and workload.kind != "Pod":
         evidence.append(citing.of_object(workload.object, "spec.template.spec.serviceAccountName"))
     if workload.kind == "Deployment":
@@ -90,58 +96,64 @@ def _finding(case: Case, workload: Workload, said: list[Citation], reason: _Reas
         reason.cause,
         workload,
         confidence=reason.confidence,
-        summary=f"the API server refuses pods of {workload.ref}: {reason.words}",
+        summary=f"the API server rejects pods of {workload.ref}: {reason.description}",
         evidence=evidence,
         facts=reason.facts,
         about=case.topology.under(workload.object, kinds.REPLICA_SET),
     )
 
 
-def _reason(case: Case, workload: Workload, refusal: Refusal) -> _Reason | None:
-    said = clean_line(refusal.message)
-    if (account := _ACCOUNT.search(said)) is not None:
+def _classify_rejection(case: Case, workload: Workload, refusal: Refusal) -> _Reason | None:
+    message = clean_line(refusal.message)
+    if (account := _ACCOUNT_NOT_FOUND.search(message)) is not None:
         name = account["name"].rsplit("/", 1)[-1]
-        return _without_account(name, sure) if (sure := _account(case, workload, name)) else None
-    if (security := _POD_SECURITY.search(said)) is not None:
+        return (
+            _build_missing_account_reason(name, confidence)
+            if (confidence := _score_missing_account(case, workload, name))
+            else None
+        )
+    if (security := _POD_SECURITY.search(message)) is not None:
         facts = {"policy": security["policy"], "violation": security["what"]}
-        if workload.kind == "DaemonSet" and _OF_HOST.search(security["what"]):
+        if workload.kind == "DaemonSet" and _HOST_ACCESS.search(security["what"]):
             facts["remedy"] = (
-                f"Programs that need the host so want a namespace of the level privileged: kubectl label namespace "
-                f"{workload.namespace} --overwrite pod-security.kubernetes.io/enforce=privileged, or one of their own."
+                "Host access requires the privileged level. Use a dedicated namespace, or run: kubectl label "
+                f"namespace {workload.namespace} --overwrite pod-security.kubernetes.io/enforce=privileged"
             )
         return _Reason(Cause.POD_SECURITY_REFUSED, 92, f"{security['policy']}: {security['what']}"[:400], facts)
-    if _SECURITY_CONTEXT.search(said):
-        return _Reason(Cause.POD_SECURITY_REFUSED, 90, said[:400], {"policy": "SecurityContextConstraints"})
-    if _TERMINATING.search(said):
+    if _SECURITY_CONTEXT.search(message):
+        return _Reason(Cause.POD_SECURITY_REFUSED, 90, message[:400], {"policy": "SecurityContextConstraints"})
+    if _TERMINATING.search(message):
         return _Reason(Cause.NAMESPACE_TERMINATING, 92, "its namespace is being deleted")
     for pattern in (_WEBHOOK, _POLICY):
-        if (match := pattern.search(said)) is not None:
+        if (match := pattern.search(message)) is not None:
             facts = {"webhook": match["name"], "reason": match["what"].strip(" :")}
             return _Reason(Cause.ADMISSION_REFUSED, 90, f"{match['name']}{match['what']}"[:400], facts)
-    if (limit := _LIMIT_RANGE.search(said)) is not None:
+    if (limit := _LIMIT_RANGE.search(message)) is not None:
         facts = {"reason": limit[0], "remedy": f"Keep {workload.short} within the LimitRange, or change the range."}
         return _Reason(Cause.ADMISSION_REFUSED, 90, limit[0][:400], facts)
-    if (missing := _OVERHEAD.search(said)) is not None:
+    if (missing := _CLASS_NOT_FOUND.search(message)) is not None:
         return _Reason(Cause.ADMISSION_REFUSED, 88, missing[0], {"reason": missing[0]})
-    if "quota" in said:
+    if "quota" in message:
         return None
-    if "is forbidden" in said or "is invalid" in said or "denied the request" in said:
-        return _Reason(Cause.ADMISSION_REFUSED, 70, said[:400], {"reason": said})
+    if "is forbidden" in message or "is invalid" in message or "denied the request" in message:
+        return _Reason(Cause.ADMISSION_REFUSED, 70, message[:400], {"reason": message})
     return None
 
 
-def _without_account(name: str, confidence: int) -> _Reason:
-    words = f"its ServiceAccount {name} does not exist"
-    return _Reason(Cause.SERVICE_ACCOUNT_MISSING, confidence, words, {"serviceAccount": name})
+def _build_missing_account_reason(name: str, confidence: int) -> _Reason:
+    description = f"its ServiceAccount {name} does not exist"
+    return _Reason(Cause.SERVICE_ACCOUNT_MISSING, confidence, description, {"serviceAccount": name})
 
 
-def _account(case: Case, workload: Workload, name: str) -> int:
-    """How sure: checked against the accounts themselves, and against what the newest template names. 0: not so."""
-    # Each namespace has the account default: where there is none at all, those of that namespace were not read.
-    asked = any(fields.namespace(one) == workload.namespace for one in case.evidence.of(kinds.SERVICE_ACCOUNT))
+def _score_missing_account(case: Case, workload: Workload, name: str) -> int:
+    """Return the confidence that the current pod template uses a missing ServiceAccount, or 0 if it does not."""
+    # Every namespace has a default ServiceAccount, so finding none means they were not collected.
+    collected = any(
+        fields.namespace(account) == workload.namespace for account in case.evidence.of(kinds.SERVICE_ACCOUNT)
+    )
     if case.find(kinds.SERVICE_ACCOUNT, workload.namespace, name) is not None:
         return 0
-    named = fields.text(workload.object, "spec", "template", "spec", "serviceAccountName")
-    if named and named != name:
-        return 0  # an older revision asked for it
-    return 94 if asked and all_read(case.evidence, kinds.SERVICE_ACCOUNT) else _UNSEEN_ACCOUNT
+    current_name = fields.text(workload.object, "spec", "template", "spec", "serviceAccountName")
+    if current_name and current_name != name:
+        return 0  # only an older revision used it
+    return 94 if collected and all_read(case.evidence, kinds.SERVICE_ACCOUNT) else _UNCONFIRMED_CONFIDENCE

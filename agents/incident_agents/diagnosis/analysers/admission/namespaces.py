@@ -1,4 +1,4 @@
-"""A namespace is being deleted and does not come to an end: what remains in it, or what it waits for."""
+"""Namespaces stuck in Terminating, and the resources, finalizers or APIs that block their deletion."""
 
 from __future__ import annotations
 
@@ -21,101 +21,114 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.NAMESPACE,)),
 )
 
-_WHY = (
+_BLOCKING_CONDITIONS = (
     "NamespaceFinalizersRemaining",
     "NamespaceDeletionDiscoveryFailure",
     "NamespaceDeletionGroupVersionParsingFailure",
     "NamespaceDeletionContentFailure",
     "NamespaceContentRemaining",
 )
-"""In the order of what to look at first: content remains because of finalizers, or because an API does not answer."""
+"""Root causes come first: content remains because of finalizers or an unavailable API."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each namespace with workloads that is Terminating."""
+    """Yield a finding for each Terminating namespace that is in scope or contains workloads."""
     for namespace in case.evidence.of(kinds.NAMESPACE):
         if fields.text(namespace, "status", "phase") != "Terminating":
             continue
         conditions = fields.items(namespace, "status", "conditions")
-        holding = [
+        blocking = [
             (n, c)
-            for type_ in _WHY
+            for type_ in _BLOCKING_CONDITIONS
             for n, c in enumerate(conditions)
             if c.get("type") == type_ and c.get("status") == "True"
         ]
         name = fields.name(namespace)
-        reason = clean_line(fields.text(holding[0][1], "message"))[:256] if holding else ""
-        here = [w for w in case.workloads if w.namespace == name]
-        if not here and case.evidence.namespace not in (None, name):
-            continue  # somebody else's, and gone soon
-        application = _application(case, namespace)
-        taken = (
-            f"; Argo CD application {application}, which is gone or goes, had it among its objects"
+        reason = clean_line(fields.text(blocking[0][1], "message"))[:256] if blocking else ""
+        workloads = [w for w in case.workloads if w.namespace == name]
+        if not workloads and case.evidence.namespace not in (None, name):
+            continue  # unrelated to this incident
+        application = _find_deleted_application(case, namespace)
+        argo_note = (
+            f"; it belongs to Argo CD application {application}, which is deleted or being deleted"
             if application
             else ""
         )
-        unsaid = {
+        fallback_facts = {
             "remedy": Remedy(
-                explanation="Its conditions say what is left in it:", action=f"kubectl describe namespace {name}"
+                explanation="The namespace conditions list the remaining resources:",
+                action=f"kubectl describe namespace {name}",
             )
         }
         yield of_object(
             Cause.NAMESPACE_TERMINATING,
             namespace,
-            confidence=84 if holding else 66,
-            summary=f"namespace {name} is being deleted: {reason or 'nothing says what it waits for'}{taken}",
+            confidence=84 if blocking else 66,
+            summary=(
+                f"namespace {name} is being deleted: "
+                f"{reason or 'no condition reports what blocks the deletion'}{argo_note}"
+            ),
             evidence=(
                 citing.of_object(namespace, "status.phase"),
-                *(citing.of_object(namespace, f"status.conditions[{n}].message") for n, _ in holding[:3]),
+                *(citing.of_object(namespace, f"status.conditions[{n}].message") for n, _ in blocking[:3]),
             ),
-            facts={"reason": reason, **_remedy(reason), **_shared(name, application)} if reason else unsaid,
-            about=here,
+            facts={"reason": reason, **_advise_on_blocker(reason), **_advise_on_shared_namespace(name, application)}
+            if reason
+            else fallback_facts,
+            about=workloads,
         )
 
 
-_TRACKED = "argocd.argoproj.io/tracking-id"
+_TRACKING_ANNOTATION = "argocd.argoproj.io/tracking-id"
 """https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/"""
 
 
-def _application(case: Case, namespace: Object) -> str:
-    """That of Argo CD which made it, where that one is being deleted too: with it goes whatever others have there."""
-    name = fields.strings(namespace, "metadata", "annotations").get(_TRACKED, "").partition(":")[0]
-    stays = any(
-        fields.name(one) == name and not fields.text(one, "metadata", "deletionTimestamp")
-        for one in custom(case)
-        if fields.text(one, "kind") == "Application"
+def _find_deleted_application(case: Case, namespace: Object) -> str:
+    """Return the name of the deleted or terminating Argo CD Application that owns the namespace, or "".
+
+    Deleting such an Application also deletes other applications' resources in the namespace.
+    """
+    name = fields.strings(namespace, "metadata", "annotations").get(_TRACKING_ANNOTATION, "").partition(":")[0]
+    is_active = any(
+        fields.name(obj) == name and not fields.text(obj, "metadata", "deletionTimestamp")
+        for obj in custom(case)
+        if fields.text(obj, "kind") == "Application"
     )
-    return "" if stays else name
+    return "" if is_active else name
 
 
-def _shared(namespace: str, application: str) -> dict[str, str]:
-    """What brings back those of other applications."""
+def _advise_on_shared_namespace(namespace: str, application: str) -> dict[str, str]:
+    """Return advice for restoring the other Argo CD applications that shared the namespace."""
     if not application:
         return {}
     return {
-        "remedy": f"Let the deletion come to its end, then sync the other applications of {namespace} again; have none "
-        "of them own a namespace that they share (syncOptions: CreateNamespace=true)."
+        "remedy": (
+            f"Let the deletion finish, then sync the other applications in {namespace} again. No application should "
+            "own a shared namespace: use syncOptions CreateNamespace=true instead."
+        )
     }
 
 
-_SILENT = re.compile(r"(?:server APIs: |, )(?P<group>[a-z0-9.-]{1,200})/(?P<version>v\w{1,20}): ")
+_DISCOVERY_FAILED = re.compile(r"(?:server APIs: |, )(?P<group>[a-z0-9.-]{1,200})/(?P<version>v\w{1,20}): ")
 """https://github.com/kubernetes/client-go/blob/master/discovery/discovery_client.go (ErrGroupDiscoveryFailed)"""
-_HELD = re.compile(r"finalizers remaining: (?P<finalizer>\S{1,200}) in \d+ resource instances")
+_FINALIZERS_REMAINING = re.compile(r"finalizers remaining: (?P<finalizer>\S{1,200}) in \d+ resource instances")
 
 
-def _remedy(reason: str) -> dict[str, str]:
-    """What it waits for: an API whose server is gone, or a controller that clears up."""
-    if (silent := _SILENT.search(reason)) is not None:
-        name = f"{silent['version']}.{silent['group']}"
+def _advise_on_blocker(reason: str) -> dict[str, str]:
+    """Return advice for a deletion blocked by an unavailable aggregated API or a finalizer."""
+    if (api := _DISCOVERY_FAILED.search(reason)) is not None:
+        name = f"{api['version']}.{api['group']}"
         return {
             "remedy": Remedy(
-                explanation="Nobody serves that API:",
-                action=f"bring its server back, or, if it was removed for good: kubectl delete apiservice {name}",
+                explanation="The aggregated API is unavailable.",
+                action=f"Restore its server or, if it was uninstalled, run: kubectl delete apiservice {name}",
             )
         }
-    if (held := _HELD.search(reason)) is not None:
+    if (remaining := _FINALIZERS_REMAINING.search(reason)) is not None:
         return {
-            "remedy": f"What remains waits for the controller that clears up {held['finalizer']}: let it run. If it "
-            "is gone for good, take that finalizer off those objects, and clear up by hand."
+            "remedy": (
+                f"Restore the controller that handles finalizer {remaining['finalizer']}. If it was uninstalled, "
+                "remove the finalizer from the remaining objects and clean up manually."
+            )
         }
     return {}

@@ -1,4 +1,4 @@
-"""What creating the pods of a workload met with at the API server, while pods are missing."""
+"""API server errors that prevent a workload's pods from being created."""
 
 from __future__ import annotations
 
@@ -18,21 +18,21 @@ from incident_commander.ports import Object
 
 @dataclass(frozen=True, slots=True)
 class Refusal:
-    """The API server's words, and where they stand."""
+    """An API server rejection message and its citation."""
 
     message: str
     citation: Citation
 
 
 def refusals(case: Case, workload: Workload) -> Iterator[Refusal]:
-    """From the conditions and events of whatever creates the pods, if any is missing, and from makers of other ones."""
-    yield from _told(case, workload)
-    if not _short(workload):
+    """Yield rejections from the workload's logs and, if pods are missing, its controllers' conditions and events."""
+    yield from _find_logged_rejections(case, workload)
+    if not _may_lack_pods(workload):
         return
     creators = [workload.object]
     for kind in (kinds.REPLICA_SET, kinds.JOB):
         creators += [o for o in case.topology.under(workload.object, kind) if o is not workload.object]
-    for event in _of_lost_creators(case, workload):
+    for event in _find_replica_set_events(case, workload):
         yield Refusal(fields.text(event, "message"), citing.of_event(event))
     for creator in creators:
         for n, condition in enumerate(fields.items(creator, "status", "conditions")):
@@ -43,32 +43,35 @@ def refusals(case: Case, workload: Workload) -> Iterator[Refusal]:
             yield Refusal(fields.text(event, "message"), citing.of_event(event))
 
 
-_REFUSED = re.compile(r'\bpods "[^"]{1,253}" is forbidden: (?!User)')
+_POD_FORBIDDEN = re.compile(r'\bpods "[^"]{1,253}" is forbidden: (?!User)')
 
 
-def _told(case: Case, workload: Workload) -> Iterator[Refusal]:
-    """What a program logs that makes pods itself, as Spark, Airflow and CI runners do: nobody else is told."""
-    for listened in case.listen_to(workload):
-        for remark in listened.holding(("is forbidden: ", "failed calling webhook")):
-            words = remark.line.replace('\\"', '"')
-            refused = _REFUSED.search(words) or failed_call(words)
-            lasts = listened.recency(remark.last) >= LATELY or "must specify" in words
-            if refused is not None and lasts:
-                yield Refusal(words, citing.of_log(listened.log, remark.line))
+def _find_logged_rejections(case: Case, workload: Workload) -> Iterator[Refusal]:
+    """Yield rejections logged by a workload that creates pods itself, such as Spark, Airflow or a CI runner.
+
+    These rejections produce no events or conditions.
+    """
+    for transcript in case.listen_to(workload):
+        for entry in transcript.holding(("is forbidden: ", "failed calling webhook")):
+            message = entry.line.replace('\\"', '"')
+            refused = _POD_FORBIDDEN.search(message) or failed_call(message)
+            ongoing = transcript.recency(entry.last) >= LATELY or "must specify" in message
+            if refused is not None and ongoing:
+                yield Refusal(message, citing.of_log(transcript.log, entry.line))
 
 
-def _of_lost_creators(case: Case, workload: Workload) -> Iterator[Object]:
-    """Events of the ReplicaSets of a Deployment when ReplicaSets themselves were not read: their names tell."""
+def _find_replica_set_events(case: Case, workload: Workload) -> Iterator[Object]:
+    """Yield FailedCreate events of a Deployment's ReplicaSets, matched by name, if ReplicaSets were not collected."""
     if workload.kind != "Deployment" or case.evidence.asked(kinds.REPLICA_SET):
         return
-    own = re.compile(re.escape(workload.name) + r"-[a-z0-9]{1,10}")
+    name_pattern = re.compile(re.escape(workload.name) + r"-[a-z0-9]{1,10}")
     for event in case.events_of("ReplicaSet", workload.namespace, "FailedCreate"):
-        if own.fullmatch(fields.text(event, "involvedObject", "name")):
+        if name_pattern.fullmatch(fields.text(event, "involvedObject", "name")):
             yield event
 
 
 def never_made(workload: Workload) -> bool:
-    """Whether pods are missing that nobody has made: fewer than are wanted, those that wait or fail counted."""
+    """Return True if fewer pods exist than desired, counting pending and failing pods."""
     desired = workload.health.desired
     alive = [p for p in workload.pods if not pods.terminating(p) and not pods.finished(p)]
     if desired is not None and len(alive) < desired:
@@ -76,10 +79,10 @@ def never_made(workload: Workload) -> bool:
     newest = workload.revisions[0].source if workload.revisions else None
     if newest is None or fields.text(newest, "kind") != "ReplicaSet":
         return False
-    wanted, made = fields.integer(newest, "spec", "replicas"), fields.integer(newest, "status", "replicas")
-    return wanted is not None and made is not None and made < wanted
+    spec_replicas, created = fields.integer(newest, "spec", "replicas"), fields.integer(newest, "status", "replicas")
+    return spec_replicas is not None and created is not None and created < spec_replicas
 
 
-def _short(workload: Workload) -> bool:
+def _may_lack_pods(workload: Workload) -> bool:
     desired = workload.health.desired
     return desired is None or len(workload.living) < desired or not workload.health.rollout_complete

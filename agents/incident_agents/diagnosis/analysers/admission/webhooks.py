@@ -1,4 +1,4 @@
-"""A webhook does not answer, or shows a wrong certificate, so the API server creates nothing: who is behind it?"""
+"""Admission webhooks that block requests because they are unreachable or serve an invalid certificate."""
 
 from __future__ import annotations
 
@@ -31,130 +31,163 @@ QUESTION = Question(
 )
 
 _CERTIFICATE = re.compile(r"x509|certificate|\btls\b", re.IGNORECASE)
-_OLD = re.compile(r"expired|not yet valid", re.IGNORECASE)
-_GONE = re.compile(r'service "[^"]{1,63}" not found')
-"""A tool that was taken away without its webhook."""
-_UNHEARD = re.compile(r"deadline exceeded|time[d ]*out", re.IGNORECASE)
+_EXPIRED = re.compile(r"expired|not yet valid", re.IGNORECASE)
+_SERVICE_NOT_FOUND = re.compile(r'service "[^"]{1,63}" not found')
+"""Typical of a tool that was uninstalled without removing its webhook configuration."""
+_TIMEOUT = re.compile(r"deadline exceeded|time[d ]*out", re.IGNORECASE)
 
 
 @dataclass(frozen=True, slots=True)
-class _Call:
-    """A call that failed: which webhook, at which Service, why, and for whom."""
+class _FailedCall:
+    """A failed webhook call and the object that was rejected because of it."""
 
     name: str
     service: tuple[str, str]
-    why: str
+    error: str
     refused: Workload | None
-    """None: a custom resource, of which ``who`` is the reference."""
-    who: str
+    """None if the rejected object is a custom resource, which ``ref`` identifies."""
+    ref: str
     cited: Citation
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each Service of a webhook, about who is behind it, else its configuration."""
-    for (place, name), calls in grouped(_calls(case), lambda call: call.service).items():
-        behind = behind_service(case, case.find(kinds.SERVICE, place, name))
-        yield _finding(case, calls, behind, _configuration(case, calls[0].name))
+    """Yield a finding for each failing webhook Service, attributed to its backend or else its configuration."""
+    for (namespace, name), calls in grouped(_calls(case), lambda call: call.service).items():
+        backend = behind_service(case, case.find(kinds.SERVICE, namespace, name))
+        yield _build_finding(case, calls, backend, _find_configuration(case, calls[0].name))
 
 
-def _calls(case: Case) -> Iterator[_Call]:
+def _calls(case: Case) -> Iterator[_FailedCall]:
     for workload in case.workloads:
         for refusal in refusals(case, workload):
-            if (said := failed_call(refusal.message)) is not None:
-                at = said["place"], said["service"]
-                yield _Call(said["name"], at, said["why"], workload, workload.ref, refusal.citation)
+            if (failure := failed_call(refusal.message)) is not None:
+                service = failure["place"], failure["service"]
+                yield _FailedCall(failure["name"], service, failure["why"], workload, workload.ref, refusal.citation)
     for ref, obj in resources(case).items():
         for remark in remarks(obj):
-            if (said := failed_call(remark.whole)) is not None:
+            if (failure := failed_call(remark.whole)) is not None:
                 cited = citing.of_object(obj, remark.path)
-                yield _Call(said["name"], (said["place"], said["service"]), said["why"], None, ref, cited)
+                yield _FailedCall(
+                    failure["name"], (failure["place"], failure["service"]), failure["why"], None, ref, cited
+                )
 
 
-def _configuration(case: Case, webhook: str) -> Object | None:
-    known = (*case.evidence.of(kinds.VALIDATING_WEBHOOK), *case.evidence.of(kinds.MUTATING_WEBHOOK))
-    return next((o for o in known if any(fields.text(w, "name") == webhook for w in fields.items(o, "webhooks"))), None)
+def _find_configuration(case: Case, webhook: str) -> Object | None:
+    configurations = (*case.evidence.of(kinds.VALIDATING_WEBHOOK), *case.evidence.of(kinds.MUTATING_WEBHOOK))
+    return next(
+        (o for o in configurations if any(fields.text(w, "name") == webhook for w in fields.items(o, "webhooks"))), None
+    )
 
 
-def _finding(case: Case, calls: Sequence[_Call], behind: Workload | None, configuration: Object | None) -> Finding:
-    call, who = calls[0], [*dict.fromkeys(one.who for one in calls)]
-    refused = list({one.refused.ref: one.refused for one in calls if one.refused is not None}.values())
-    nodes = [n for n in case.evidence.of(kinds.NODE) if fields.text(fields.condition(n, "Ready"), "status") != "True"]
-    locked = _locked(refused, behind, nodes)
-    own = behind.object if behind is not None else refused[0].object if refused else resources(case)[who[0]]
-    obj = configuration if configuration is not None and (locked or behind is None) else own
+def _build_finding(
+    case: Case, calls: Sequence[_FailedCall], backend: Workload | None, configuration: Object | None
+) -> Finding:
+    call, refs = calls[0], [*dict.fromkeys(failure.ref for failure in calls)]
+    refused = list({failure.refused.ref: failure.refused for failure in calls if failure.refused is not None}.values())
+    unready_nodes = [
+        n for n in case.evidence.of(kinds.NODE) if fields.text(fields.condition(n, "Ready"), "status") != "True"
+    ]
+    deadlocked = _find_deadlocked_workload(refused, backend, unready_nodes)
+    default_object = (
+        backend.object if backend is not None else refused[0].object if refused else resources(case)[refs[0]]
+    )
+    obj = configuration if configuration is not None and (deadlocked or backend is None) else default_object
     service = f"Service {call.service[1]} in namespace {call.service[0]}"
-    tail = f"; it refuses {locked.ref} too, without which its own pods do not come up: a deadlock" if locked else ""
-    facts = {"webhook": call.name, "reason": call.why, "remedy": _remedy(call, behind, configuration, locked)}
-    what = (
-        "nothing for"
-        if all(one.cited.kind is CitationKind.LOG or one.refused is None for one in calls)
-        else "no pods of"
+    deadlock_note = (
+        f"; it also blocks {deadlocked.ref}, which its own pods need to start: a deadlock" if deadlocked else ""
+    )
+    facts = {
+        "webhook": call.name,
+        "reason": call.error,
+        "remedy": _choose_remedy(call, backend, configuration, deadlocked),
+    }
+    blocked = (
+        "objects for"
+        if all(failure.cited.kind is CitationKind.LOG or failure.refused is None for failure in calls)
+        else "pods of"
     )
     finding = of_object(
         Cause.ADMISSION_REFUSED,
         obj,
         confidence=94,
-        summary=f"the API server creates {what} {', '.join(who[:3])}, because webhook "
-        f"{call.name} ({service}) fails: {call.why}{_changed(behind, configuration, call)}{tail}",
-        evidence=_evidence(calls, behind, configuration),
+        summary=f"the API server cannot create {blocked} {', '.join(refs[:3])}, because webhook "
+        f"{call.name} ({service}) fails: "
+        f"{call.error}{_describe_configuration_change(backend, configuration, call)}{deadlock_note}",
+        evidence=_collect_citations(calls, backend, configuration),
         facts=facts,
-        about=(*refused, *who, *(nodes if locked else ()), behind, configuration),
+        about=(*refused, *refs, *(unready_nodes if deadlocked else ()), backend, configuration),
     )
-    # Whatever is wrong with who is behind it explains it.
-    shown = _CERTIFICATE.search(call.why) is not None and behind is not None and bool(behind.ready)
-    needed = () if behind is None or locked or shown else (behind.ref, *(reference(pod) for pod in behind.pods))
-    return replace(finding, depends_on=frozenset(needed))
+    # A finding about the webhook's backend explains this one.
+    serves_bad_certificate = _CERTIFICATE.search(call.error) is not None and backend is not None and bool(backend.ready)
+    dependencies = (
+        ()
+        if backend is None or deadlocked or serves_bad_certificate
+        else (backend.ref, *(reference(pod) for pod in backend.pods))
+    )
+    return replace(finding, depends_on=frozenset(dependencies))
 
 
-def _evidence(calls: Sequence[_Call], behind: Workload | None, configuration: Object | None) -> list[Citation]:
-    found = list(dict.fromkeys(call.cited for call in calls))[:3]
-    if behind is not None and behind.kind != "Pod":
-        found.append(citing.of_object(behind.object, "status.readyReplicas"))
+def _collect_citations(
+    calls: Sequence[_FailedCall], backend: Workload | None, configuration: Object | None
+) -> list[Citation]:
+    citations = list(dict.fromkeys(call.cited for call in calls))[:3]
+    if backend is not None and backend.kind != "Pod":
+        citations.append(citing.of_object(backend.object, "status.readyReplicas"))
     if configuration is not None:
-        found.append(citing.of_object(configuration, "webhooks[0].failurePolicy"))
-    return found
+        citations.append(citing.of_object(configuration, "webhooks[0].failurePolicy"))
+    return citations
 
 
-def _locked(refused: Sequence[Workload], behind: Workload | None, nodes: Sequence[Object]) -> Workload | None:
-    """What is refused although the webhook itself needs it: its own pods, or those that make a node ready."""
-    if behind is not None and behind.ready:
+def _find_deadlocked_workload(
+    refused: Sequence[Workload], backend: Workload | None, nodes: Sequence[Object]
+) -> Workload | None:
+    """Return a rejected workload that the webhook depends on: its backend, or a DaemonSet that unready nodes need."""
+    if backend is not None and backend.ready:
         return None
-    own = next((w for w in refused if w is behind), None)
-    return own or next((w for w in refused if w.kind == "DaemonSet" and nodes), None)
+    rejected_backend = next((w for w in refused if w is backend), None)
+    return rejected_backend or next((w for w in refused if w.kind == "DaemonSet" and nodes), None)
 
 
-def _remedy(call: _Call, behind: Workload | None, configuration: Object | None, locked: Workload | None) -> str:
+def _choose_remedy(
+    call: _FailedCall, backend: Workload | None, configuration: Object | None, deadlocked: Workload | None
+) -> str:
     service = f"Service {call.service[1]} in namespace {call.service[0]}"
-    without = ""
+    delete_command = ""
     if configuration is not None:
-        without = f"kubectl delete {fields.text(configuration, 'kind').lower()} {fields.name(configuration)}"
-    if locked is not None and without:
-        return f"Let pods be created without it: {without} (its tool makes it again). Then exclude kube-system from it."
-    if _GONE.search(call.why) and without:
-        return f"Install its tool again, which Service {call.service[1]} belongs to; or, if it is not wanted: {without}"
-    if behind is None:
-        return f"Mend {service}: webhook {call.name} asks it, and it does not answer."
-    restart = f"kubectl rollout restart {behind.kind.lower()}/{behind.name} -n {behind.namespace}"
-    if _CERTIFICATE.search(call.why):
-        new = "Restart it, so that it shows its new certificate"
-        first = "Renew its certificate, then restart it" if _OLD.search(call.why) else new
-        return f"{first}: {restart}. If it is still refused, renew certificate and caBundle together."
-    if behind.ready and _UNHEARD.search(call.why):
-        return Remedy(
-            f"Let the control plane reach the pods of {behind.short}: a firewall or a "
-            "NetworkPolicy may close the port of the webhook.",
-            target=behind.short,
+        delete_command = f"kubectl delete {fields.text(configuration, 'kind').lower()} {fields.name(configuration)}"
+    if deadlocked is not None and delete_command:
+        return (
+            f"Remove the webhook to unblock pods: {delete_command} (its tool recreates it). Then exclude kube-system "
+            "from the webhook."
         )
-    first = f"Mend {behind.short} in namespace {behind.namespace} first: {behind.health.message[:60]}"
-    return f"{first}. If it cannot start for want of its own webhook: {without}" if without else first
+    if _SERVICE_NOT_FOUND.search(call.error) and delete_command:
+        return (
+            f"Reinstall the tool that provides Service {call.service[1]} or, if it is no longer needed, run: "
+            f"{delete_command}"
+        )
+    if backend is None:
+        return f"Fix {service}: it serves webhook {call.name} and is not responding."
+    restart = f"kubectl rollout restart {backend.kind.lower()}/{backend.name} -n {backend.namespace}"
+    if _CERTIFICATE.search(call.error):
+        reload = "Restart the webhook to load its new certificate"
+        first_step = "Renew the webhook's certificate, then restart it" if _EXPIRED.search(call.error) else reload
+        return f"{first_step}: {restart}. If calls still fail, renew the certificate and caBundle together."
+    if backend.ready and _TIMEOUT.search(call.error):
+        return Remedy(
+            f"Allow the control plane to reach the pods of {backend.short}: a firewall or NetworkPolicy may block "
+            "the webhook port.",
+            target=backend.short,
+        )
+    first_step = f"Fix {backend.short} in namespace {backend.namespace} first: {backend.health.message[:60]}"
+    return f"{first_step}. If its own webhook blocks it: {delete_command}" if delete_command else first_step
 
 
-def _changed(behind: Workload | None, configuration: Object | None, call: _Call) -> str:
-    """Whether the certificate that is expected was written after the pods began to show theirs."""
-    if behind is None or configuration is None or not _CERTIFICATE.search(call.why):
+def _describe_configuration_change(backend: Workload | None, configuration: Object | None, call: _FailedCall) -> str:
+    """Return a summary suffix if, on a certificate error, the webhook configuration is newer than its pods."""
+    if backend is None or configuration is None or not _CERTIFICATE.search(call.error):
         return ""
-    written = last_edit(configuration)
-    started: list[datetime] = [at for pod in behind.ready if (at := fields.moment(pod, "status", "startTime"))]
-    if written is None or not started or max(started) >= written.at:
+    edit = last_edit(configuration)
+    start_times: list[datetime] = [at for pod in backend.ready if (at := fields.moment(pod, "status", "startTime"))]
+    if edit is None or not start_times or max(start_times) >= edit.at:
         return ""
-    return f"; {reference(configuration)} was changed at {written.at:%H:%M} UTC, and its pods have run since before"
+    return f"; {reference(configuration)} was changed at {edit.at:%H:%M} UTC, after the webhook pods started"

@@ -1,4 +1,4 @@
-"""Who fails since a Job broke off: it may have left its work half done."""
+"""Workloads that started failing after a failed Job, which may have left its work incomplete."""
 
 from __future__ import annotations
 
@@ -13,12 +13,14 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.evidence import reference
 from incident_commander.ports import Object
 
-_SOON = timedelta(minutes=15)
-_BY_HAND = "Finish or take back by hand what it has done in {}: its log tells how far it came. Only then run it again."
+_MAX_ONSET_DELAY = timedelta(minutes=15)
+_MANUAL_CLEANUP_REMEDY = (
+    "Manually complete or revert the Job's changes in {} before rerunning it. Its log shows how far it got."
+)
 
 
 class Aftermath(NamedTuple):
-    """``words`` go on with a summary."""
+    """A failure that followed a Job. ``words`` is appended to the Job's summary."""
 
     words: str
     cited: Citation
@@ -26,15 +28,26 @@ class Aftermath(NamedTuple):
 
 
 def aftermath(case: Case, job: Object) -> Aftermath | None:
-    """Of a neighbour whose log was free of failures before. Advice only where both are known to use the same."""
-    began, known = fields.moment(job, "status", "startTime"), calls(case)
-    used = known.get(reference(job), frozenset())
-    for user in (one for one in case.workloads if one.kind != "Job" and one.namespace == fields.namespace(job)):
-        shared = sorted(used & below(known, user.ref))
-        if began is None or (used and not shared) or not fails_since(case, user, began, _SOON):
+    """Return the failure of a workload in the Job's namespace that logged no errors before the Job started.
+
+    Advice is included only if the two are known to share a dependency.
+    """
+    started_at, call_graph = fields.moment(job, "status", "startTime"), calls(case)
+    dependencies = call_graph.get(reference(job), frozenset())
+    for workload in (
+        candidate
+        for candidate in case.workloads
+        if candidate.kind != "Job" and candidate.namespace == fields.namespace(job)
+    ):
+        shared = sorted(dependencies & below(call_graph, workload.ref))
+        if (
+            started_at is None
+            or (dependencies and not shared)
+            or not fails_since(case, workload, started_at, _MAX_ONSET_DELAY)
+        ):
             continue
-        if (said := failure_behind(case, user)) is not None:
-            words = f"; {user.short} fails since it ran{said.after(user, 200)}"
-            advice = {"remedy": _BY_HAND.format(case.by_ref[shared[0]].name)} if shared else {}
-            return Aftermath(words, said.cited, advice)
+        if (failure := failure_behind(case, workload)) is not None:
+            suffix = f"; {workload.short} has been failing since the Job ran{failure.after(workload, 200)}"
+            advice = {"remedy": _MANUAL_CLEANUP_REMEDY.format(case.by_ref[shared[0]].name)} if shared else {}
+            return Aftermath(suffix, failure.cited, advice)
     return None

@@ -1,4 +1,4 @@
-"""Autoscalers that cannot scale, and budgets that let nobody be evicted."""
+"""HPAs that cannot scale, and PodDisruptionBudgets that block a node drain."""
 
 from __future__ import annotations
 
@@ -30,27 +30,32 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.HORIZONTAL_POD_AUTOSCALER, kinds.POD_DISRUPTION_BUDGET), events=True),
 )
 
-_WAITS = phrases("EvictionRefused")
+_EVICTION_REFUSED = phrases("EvictionRefused")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each HPA without metrics, target or peace, and for each budget that a drain waits for."""
+    """Yield a finding for each failing or conflicting HPA, and for each PodDisruptionBudget that blocks a drain."""
     yield from contested(case)
-    yield from _two_budgets(case)
+    yield from _find_overlapping_budgets(case)
     for hpa in case.evidence.of(kinds.HORIZONTAL_POD_AUTOSCALER):
         for n, condition in enumerate(fields.items(hpa, "status", "conditions")):
             broken = condition.get("type") in ("ScalingActive", "AbleToScale") and condition.get("status") == "False"
-            if broken and fields.text(condition, "reason") != "ScalingDisabled" and not _rests(case, hpa, condition):
-                yield _cannot_scale(case, hpa, n, condition)
+            if (
+                broken
+                and fields.text(condition, "reason") != "ScalingDisabled"
+                and not _is_scaled_to_zero(case, hpa, condition)
+            ):
+                yield _build_hpa_finding(case, hpa, n, condition)
                 break
     for budget in case.evidence.of(kinds.POD_DISRUPTION_BUDGET):
         if fields.integer(budget, "status", "disruptionsAllowed") == 0:
-            yield from _blocked(case, budget)
+            yield from _find_blocked_drain(case, budget)
 
 
-def _rests(case: Case, hpa: Object, condition: Object) -> bool:
-    """Whether it lacks figures only since what it scales is at zero; a table does not give that reason.
+def _is_scaled_to_zero(case: Case, hpa: Object, condition: Object) -> bool:
+    """Return True if the HPA lacks metrics only because its target is scaled to zero.
 
+    kubectl table output omits the ScalingDisabled reason, so it has to be inferred:
     https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/#implicit-maintenance-mode-deactivation
     """
     if fields.text(condition, "reason") or fields.integer(hpa, "spec", "minReplicas") == 0:
@@ -58,164 +63,181 @@ def _rests(case: Case, hpa: Object, condition: Object) -> bool:
     if (scaled := case.topology.scale_target(hpa)) is not None:
         return fields.integer(scaled, "spec", "replicas") == 0
     kind, name = (fields.text(hpa, "spec", "scaleTargetRef", part) for part in ("kind", "name"))
-    taken = f"{kind}/{fields.namespace(hpa)}/{name}" in taken_over(case)
-    return taken and fields.integer(hpa, "status", "currentReplicas") == 0
+    is_taken_over = f"{kind}/{fields.namespace(hpa)}/{name}" in taken_over(case)
+    return is_taken_over and fields.integer(hpa, "status", "currentReplicas") == 0
 
 
-def _two_budgets(case: Case) -> Iterator[Finding]:
-    """Nobody evicts a pod that two budgets are about: https://kubernetes.io/docs/tasks/run-application/configure-pdb/"""
-    events = (e for e in case.evidence.of(kinds.EVENT) if _TWO in fields.text(e, "message") and case.is_fresh(e))
-    noted = (citing.of_note(note, line) for note in case.evidence.notes for line in note.lines if _TWO in line)
-    told = [*map(citing.of_event, events), *noted]
-    for pod in case.evidence.of(kinds.POD) if told else ():
+def _find_overlapping_budgets(case: Case) -> Iterator[Finding]:
+    """Yield a finding if a pod cannot be evicted because several PodDisruptionBudgets select it.
+
+    https://kubernetes.io/docs/tasks/run-application/configure-pdb/
+    """
+    events = (
+        e for e in case.evidence.of(kinds.EVENT) if _MULTIPLE_BUDGETS in fields.text(e, "message") and case.is_fresh(e)
+    )
+    note_citations = (
+        citing.of_note(note, line) for note in case.evidence.notes for line in note.lines if _MULTIPLE_BUDGETS in line
+    )
+    citations = [*map(citing.of_event, events), *note_citations]
+    for pod in case.evidence.of(kinds.POD) if citations else ():
         labels = fields.strings(pod, "metadata", "labels")
-        own = [
+        budgets = [
             budget
             for budget in case.evidence.of(kinds.POD_DISRUPTION_BUDGET)
             if fields.namespace(budget) == fields.namespace(pod)
             and matches_selector(labels, fields.value(budget, "spec", "selector"))
         ]
-        if len(own) > 1:
-            names = " and ".join(fields.name(budget) for budget in own[:3])
+        if len(budgets) > 1:
+            names = " and ".join(fields.name(budget) for budget in budgets[:3])
             yield of_object(
                 Cause.DISRUPTION_BLOCKED,
-                own[0],
+                budgets[0],
                 confidence=90,
-                summary=f"PodDisruptionBudgets {names} are both about pod {fields.name(pod)}, so that nobody may "
-                "evict it",
-                evidence=(*told[:2], *(citing.of_object(budget, "spec.selector") for budget in own[:2])),
+                summary=f"PodDisruptionBudgets {names} both select pod {fields.name(pod)}, so it cannot be evicted",
+                evidence=(*citations[:2], *(citing.of_object(budget, "spec.selector") for budget in budgets[:2])),
                 facts={
-                    "podDisruptionBudget": fields.name(own[0]),
-                    "remedy": f"Delete one of them, or give them selectors that do not overlap: {names}.",
+                    "podDisruptionBudget": fields.name(budgets[0]),
+                    "remedy": f"Delete one of the budgets, or give them selectors that do not overlap: {names}.",
                 },
-                about=[pod, *own],
+                about=[pod, *budgets],
             )
             return
 
 
-_TWO = "more than one PodDisruptionBudget"
+_MULTIPLE_BUDGETS = "more than one PodDisruptionBudget"
 
 
-def _blocked(case: Case, budget: Object) -> Iterator[Finding]:
-    """A drain waits for a budget: it is said so, or a node is cordoned and pods of the budget are left there."""
-    place, name = fields.namespace(budget), fields.name(budget)
-    refused = _refused(case)
-    covered = _covered(case, budget, [pod for where, pod, _ in refused if where == place])
+def _find_blocked_drain(case: Case, budget: Object) -> Iterator[Finding]:
+    """Yield a finding if the budget blocks a drain: an eviction was denied, or its pods remain on a cordoned node."""
+    namespace, name = fields.namespace(budget), fields.name(budget)
+    refused = _parse_drain_errors(case)
+    covered = _select_pods(case, budget, [pod for pod_namespace, pod, _ in refused if pod_namespace == namespace])
     cordoned = {fields.name(n): n for n in case.evidence.of(kinds.NODE) if fields.flag(n, "spec", "unschedulable")}
-    left = [p for p in covered if fields.text(p, "spec", "nodeName") in cordoned]
-    said = [e for e in case.evidence.of(kinds.EVENT) if _WAITS.search(fields.text(e, "message")) and case.is_fresh(e)]
-    own = [e for e in said if name in fields.text(e, "message")]
+    remaining = [p for p in covered if fields.text(p, "spec", "nodeName") in cordoned]
+    denials = [
+        e
+        for e in case.evidence.of(kinds.EVENT)
+        if _EVICTION_REFUSED.search(fields.text(e, "message")) and case.is_fresh(e)
+    ]
+    budget_denials = [e for e in denials if name in fields.text(e, "message")]
     names = {fields.name(p) for p in covered}
-    named = [*map(citing.of_event, own), *(cited for where, pod, cited in refused if where == place and pod in names)]
-    if not left and not said and not named:
+    citations = [
+        *map(citing.of_event, budget_denials),
+        *(cited for pod_namespace, pod, cited in refused if pod_namespace == namespace and pod in names),
+    ]
+    if not remaining and not denials and not citations:
         return
-    # Where its pods are ill, they are what is to be mended.
-    wanted, well = (fields.integer(budget, "status", part) or 0 for part in ("desiredHealthy", "currentHealthy"))
-    confidence = 44 if well < wanted else 76 if named or (said and left) else 70 if said else 56
-    nodes = [cordoned[fields.text(p, "spec", "nodeName")] for p in left]
-    never = _never(case, budget, covered)
-    movable = _movable(case, covered) if never and left and well >= wanted else ""
+    # Unhealthy pods are the likelier cause, so they lower the confidence in the budget.
+    desired, healthy = (fields.integer(budget, "status", part) or 0 for part in ("desiredHealthy", "currentHealthy"))
+    confidence = 44 if healthy < desired else 76 if citations or (denials and remaining) else 70 if denials else 56
+    nodes = [cordoned[fields.text(p, "spec", "nodeName")] for p in remaining]
+    permanent_block = _explain_permanent_block(case, budget, covered)
+    movable = _find_movable_deployment(case, covered) if permanent_block and remaining and healthy >= desired else ""
     yield of_object(
         Cause.DISRUPTION_BLOCKED,
         budget,
         confidence=confidence,
-        summary=f"PodDisruptionBudget {name} allows no eviction, and a drain waits for one"
-        + (f": {never[0]}" if never else ""),
+        summary=f"PodDisruptionBudget {name} allows no evictions and is blocking a drain"
+        + (f": {permanent_block[0]}" if permanent_block else ""),
         evidence=(
             citing.of_object(budget, "status.disruptionsAllowed"),
-            *(named or map(citing.of_event, said[:2])),
+            *(citations or map(citing.of_event, denials[:2])),
             *(citing.of_object(n, "spec.unschedulable") for n in nodes[:1]),
         ),
         facts={"podDisruptionBudget": name}
-        | ({"remedy": never[1]} if never else {})
+        | ({"remedy": permanent_block[1]} if permanent_block else {})
         | ({"movableDeployment": movable} if movable else {}),
         about=nodes,
     )
 
 
-_DRAINED = re.compile(
+_DRAIN_ERROR = re.compile(
     r"""error when evicting pods?/"(?P<pod>[^"]{1,253})" -n "(?P<namespace>[^"]{1,63})".*disruption budget"""
 )
 """https://github.com/kubernetes/kubernetes/blob/master/staging/src/k8s.io/kubectl/pkg/drain/drain.go"""
 
 
 @once
-def _refused(case: Case) -> Iterator[tuple[str, str, Citation]]:
-    """Namespace and name of each pod that kubectl drain could not evict for a budget, by its saved output."""
-    done: set[tuple[str, str]] = set()
+def _parse_drain_errors(case: Case) -> Iterator[tuple[str, str, Citation]]:
+    """Yield namespace, name and citation for each pod that a budget blocked in saved ``kubectl drain`` output."""
+    seen: set[tuple[str, str]] = set()
     for note in case.evidence.notes:
         for line in note.lines:
-            found = _DRAINED.search(line) if "when evicting" in line else None
-            if found is not None and (found["namespace"], found["pod"]) not in done:
-                done.add((found["namespace"], found["pod"]))
-                yield found["namespace"], found["pod"], citing.of_note(note, line)
+            match = _DRAIN_ERROR.search(line) if "when evicting" in line else None
+            if match is not None and (match["namespace"], match["pod"]) not in seen:
+                seen.add((match["namespace"], match["pod"]))
+                yield match["namespace"], match["pod"], citing.of_note(note, line)
 
 
-def _covered(case: Case, budget: Object, refused: Sequence[str]) -> list[Object]:
-    """Its pods. A table of budgets does not tell whose they are: the only one that allows nothing refused them."""
-    place, selector = fields.namespace(budget), fields.mapping(budget, "spec", "selector")
-    here = [p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == place]
+def _select_pods(case: Case, budget: Object, refused: Sequence[str]) -> list[Object]:
+    """Return the pods that the budget selects.
+
+    kubectl table output has no selector. In that case the ``refused`` pods are attributed to the namespace's only
+    budget that allows no disruptions.
+    """
+    namespace, selector = fields.namespace(budget), fields.mapping(budget, "spec", "selector")
+    candidates = [p for p in case.evidence.of(kinds.POD) if fields.namespace(p) == namespace]
     if selector:
-        return [p for p in here if matches_selector(fields.strings(p, "metadata", "labels"), selector)]
-    strict = [
+        return [p for p in candidates if matches_selector(fields.strings(p, "metadata", "labels"), selector)]
+    exhausted = [
         b
         for b in case.evidence.of(kinds.POD_DISRUPTION_BUDGET)
-        if fields.namespace(b) == place and fields.integer(b, "status", "disruptionsAllowed") == 0
+        if fields.namespace(b) == namespace and fields.integer(b, "status", "disruptionsAllowed") == 0
     ]
     return (
-        [p for p in here if fields.name(p) in refused]
-        if "selector" not in budget.get("spec", {}) and len(strict) == 1
+        [p for p in candidates if fields.name(p) in refused]
+        if "selector" not in budget.get("spec", {}) and len(exhausted) == 1
         else []
     )
 
 
-def _never(case: Case, budget: Object, covered: Sequence[Object]) -> tuple[str, str] | None:
-    """Why it never lets a pod go, however well all are, and what ends that.
+def _explain_permanent_block(case: Case, budget: Object, covered: Sequence[Object]) -> tuple[str, str] | None:
+    """Return a reason and a remedy if the budget blocks evictions even when all pods are healthy.
 
     https://kubernetes.io/docs/tasks/run-application/configure-pdb/#think-about-how-your-application-reacts-to-disruptions
     """
     name = fields.name(budget)
-    most, least = (fields.value(budget, "spec", part) for part in ("maxUnavailable", "minAvailable"))
-    if most in (0, "0", "0%"):
-        return f"its maxUnavailable is {most}", f"Set maxUnavailable of {name} to 1 for as long as nodes are drained."
-    wanted = fields.integer(budget, "status", "expectedPods") or len(covered)
-    always = least == "100%" or (str(least).isdigit() and int(least) >= wanted > 0)
+    max_unavailable, min_available = (fields.value(budget, "spec", part) for part in ("maxUnavailable", "minAvailable"))
+    if max_unavailable in (0, "0", "0%"):
+        return f"its maxUnavailable is {max_unavailable}", f"Set maxUnavailable of {name} to 1 during the drain."
+    expected = fields.integer(budget, "status", "expectedPods") or len(covered)
+    requires_all = min_available == "100%" or (str(min_available).isdigit() and int(min_available) >= expected > 0)
     owners = {w.ref: w for pod in covered if (w := case.workload_of(pod)) is not None}
-    if not always or not owners:
+    if not requires_all or not owners:
         return None
     workload = next(iter(owners.values()))
-    whose = workload.short if workload.kind != "Pod" else f"the workload of pod {workload.name}"
-    loosened = f"set maxUnavailable: 1 in {name} instead of minAvailable"
-    remedy = f"{loosened[0].upper()}{loosened[1:]}: one pod at a time may then go."
-    if wanted == 1:
+    owner = workload.short if workload.kind != "Pod" else f"the workload of pod {workload.name}"
+    relax_budget = f"set maxUnavailable: 1 in {name} instead of minAvailable"
+    remedy = f"{relax_budget[0].upper()}{relax_budget[1:]}, so that one pod at a time can be evicted."
+    if expected == 1:
         remedy = Remedy(
-            f"Scale {whose} to 2 while nodes are drained, if it can run so; else {loosened}, and "
-            "accept the short outage.",
-            target=whose,
+            f"Scale {owner} to 2 during the drain if it supports multiple replicas. Otherwise {relax_budget} and "
+            "accept a short outage.",
+            target=owner,
         )
-    return f"it wants {least} available, and {whose} has {wanted}", remedy
+    return f"it requires {min_available} available, and {owner} has {expected}", remedy
 
 
-_WITHOUT_DATA = frozenset({"name", "configMap", "secret", "projected", "downwardAPI"})
+_STATELESS_VOLUME_KEYS = frozenset({"name", "configMap", "secret", "projected", "downwardAPI"})
 
 
-def _movable(case: Case, covered: Sequence[Object]) -> str:
-    """The Deployment whose pods these are, where nothing is lost with them and another node takes new ones."""
+def _find_movable_deployment(case: Case, covered: Sequence[Object]) -> str:
+    """Return the name of the pods' Deployment if it is stateless and another node can run it, or ""."""
     owners = {w.ref: w for pod in covered if (w := case.workload_of(pod)) is not None}
     workload = next(iter(owners.values()), None)
     if workload is None or len(owners) > 1 or workload.kind != "Deployment" or workload.maker is not None:
         return ""
     template = fields.mapping(workload.object, "spec", "template")
-    if any(volume.keys() - _WITHOUT_DATA for volume in fields.items(template, "spec", "volumes")):
+    if any(volume.keys() - _STATELESS_VOLUME_KEYS for volume in fields.items(template, "spec", "volumes")):
         return ""
-    others = [
+    eligible_nodes = [
         node
         for node in placement.allowed(template, case.evidence.of(kinds.NODE))
         if not fields.flag(node, "spec", "unschedulable")
         and fields.condition(node, "Ready").get("status") == "True"
         and not placement.untolerated(template, node)
     ]
-    return workload.name if others else ""
+    return workload.name if eligible_nodes else ""
 
 
 _NO_REQUEST = re.compile(
@@ -224,56 +246,64 @@ _NO_REQUEST = re.compile(
 """https://github.com/kubernetes/kubernetes/blob/master/pkg/controller/podautoscaler/replica_calculator.go"""
 
 
-def _cannot_scale(case: Case, hpa: Object, at: int, condition: dict[str, object]) -> Finding:
+def _build_hpa_finding(case: Case, hpa: Object, index: int, condition: dict[str, object]) -> Finding:
     reason = clean_line(fields.text(condition, "reason"))[:256]
     message = fields.text(condition, "message")
     scaled = case.topology.scale_target(hpa)
     workload = case.workload_of(scaled) if scaled is not None else None
     facts = {"hpa": fields.name(hpa), "reason": reason or clean_line(message)[:256]}
-    served, servers = without_figures(case, message)
-    unset = _NO_REQUEST.search(message)
-    if unset is not None and workload is not None and (other := _of_another(case, workload, unset["pod"])) is not None:
-        return _counts_others(case, hpa, workload, other, unset)
-    marked = annotation(unset["container"], f"requests.{unset['resource']}") if unset is not None else ""
-    if unset is not None and workload is not None and workload.lacks(unset["container"]):
+    metrics_remedy, servers = without_figures(case, message)
+    no_request = _NO_REQUEST.search(message)
+    if (
+        no_request is not None
+        and workload is not None
+        and (other := _find_other_owner(case, workload, no_request["pod"])) is not None
+    ):
+        return _build_selector_overlap_finding(case, hpa, workload, other, no_request)
+    annotation_key = (
+        annotation(no_request["container"], f"requests.{no_request['resource']}") if no_request is not None else ""
+    )
+    if no_request is not None and workload is not None and workload.lacks(no_request["container"]):
         message = (
-            f"container {unset['container']} has no request for {unset['resource']}, and the template of "
-            f"{workload.ref} does not have it"
+            f"container {no_request['container']} has no request for {no_request['resource']} and is not in the pod "
+            f"template of {workload.ref}"
         )
-        how = f"annotation {marked}" if marked else "mostly by an annotation"
+        hint = f"annotation {annotation_key}" if annotation_key else "usually an annotation"
         facts["remedy"] = (
-            f"Give it a request where the container is injected ({how} of the pods), or have the HPA "
-            "measure the application's container alone (type ContainerResource). Until then scale by hand."
+            f"Set a request for the injected container ({hint} on the pods), or make the HPA measure only the "
+            "application container (type ContainerResource). Until then, scale manually."
         )
-        facts["avoid"] = f"a request in {workload.ref}: its template does not have that container"
-    elif unset is not None:
+        facts["avoid"] = f"adding a request in {workload.ref}: the container is not in its pod template"
+    elif no_request is not None:
         parts = (fields.text(hpa, "spec", "scaleTargetRef", part) for part in ("kind", "name"))
-        scaled_ref = "/".join(filter(None, parts)) or "what it scales"
-        setting = f"annotation {marked}" if marked else f"resources.requests.{unset['resource']}"
+        scaled_ref = "/".join(filter(None, parts)) or "the scale target"
+        setting = f"annotation {annotation_key}" if annotation_key else f"resources.requests.{no_request['resource']}"
         facts["remedy"] = Remedy(
-            f"Set {setting} for container {unset['container']} of {scaled_ref}, or have the HPA "
+            f"Set {setting} for container {no_request['container']} of {scaled_ref}, or have the HPA "
             "measure one container (type ContainerResource).",
             target=scaled_ref,
         )
-    elif remedy := _other_server(case, message) or served or advice_about(message).get("remedy"):
+    elif remedy := _advise_on_missing_metric(case, message) or metrics_remedy or advice_about(message).get("remedy"):
         facts["remedy"] = remedy
     elif "<unknown>" in message:
         facts["remedy"] = Remedy(
-            explanation="It gets no figures.",
-            action="If kubectl top pods fails too, install or mend metrics-server; else each container "
-            "needs a request for what is measured. kubectl describe hpa says which.",
+            explanation="The HPA receives no metrics.",
+            action=(
+                "If kubectl top pods also fails, install or fix metrics-server. Otherwise, give each container a "
+                "request for the measured resource. kubectl describe hpa shows the reason."
+            ),
         )
-    told = ("reason", "message") if reason else ("message",)
-    found = of_object(
+    cited_fields = ("reason", "message") if reason else ("message",)
+    finding = of_object(
         Cause.HPA_CANNOT_SCALE,
         hpa,
         confidence=66,
         summary=f"HPA {fields.name(hpa)} cannot scale{f' ({reason})' if reason else ''}: {message}",
-        evidence=tuple(citing.of_object(hpa, f"status.conditions[{at}].{part}") for part in told),
+        evidence=tuple(citing.of_object(hpa, f"status.conditions[{index}].{part}") for part in cited_fields),
         facts=facts,
         about=[scaled],
     )
-    return replace(found, depends_on=frozenset(server.ref for server in servers))
+    return replace(finding, depends_on=frozenset(server.ref for server in servers))
 
 
 _NO_METRIC = re.compile(
@@ -282,61 +312,66 @@ _NO_METRIC = re.compile(
 """https://github.com/kubernetes/kubernetes/blob/master/pkg/controller/podautoscaler/metrics/client.go"""
 
 
-def _other_server(case: Case, message: str) -> str:
-    """What helps where the one server that the cluster has for such metrics does not know this one."""
-    found = _NO_METRIC.search(message)
-    group = f"{found['api']}.metrics.k8s.io" if found is not None else ""
+def _advise_on_missing_metric(case: Case, message: str) -> str:
+    """Return advice for a metric that the custom or external metrics adapter does not provide, or ""."""
+    match = _NO_METRIC.search(message)
+    group = f"{match['api']}.metrics.k8s.io" if match is not None else ""
     for service in case.evidence.of(kinds.API_SERVICE) if group else ():
         if fields.text(service, "spec", "group") == group:
-            asked = "/".join(fields.text(service, "spec", "service", part) for part in ("namespace", "name"))
+            backend = "/".join(fields.text(service, "spec", "service", part) for part in ("namespace", "name"))
             return (
-                f"APIService {fields.name(service)} asks {asked}, which does not have that metric. If another adapter "
-                "has it, point the APIService back to that one: a cluster has one for each API."
+                f"APIService {fields.name(service)} points to {backend}, which lacks the metric. If another adapter "
+                "provides it, point the APIService back to that adapter: each API has only one."
             )
-    if found is None:
+    if match is None:
         return ""
     return (
-        f"What serves {group} does not know that metric: see that Prometheus has it for these pods, and that a rule of "
-        "the adapter (prometheus-adapter) or a KEDA trigger offers it by that name."
+        f"The adapter for {group} does not provide the metric. Check that Prometheus has it for these pods, and that "
+        "a prometheus-adapter rule or KEDA trigger exposes it under that name."
     )
 
 
-def _of_another(case: Case, workload: Workload, pod: str | None) -> Workload | None:
-    """Whose a pod is that is no pod of the workload, though the autoscaler took it for one."""
-    found = case.find(kinds.POD, workload.namespace, pod) if pod else None
-    other = case.workload_of(found) if found is not None else None
+def _find_other_owner(case: Case, workload: Workload, pod: str | None) -> Workload | None:
+    """Return the workload that owns the named pod, unless it is ``workload`` itself."""
+    pod_object = case.find(kinds.POD, workload.namespace, pod) if pod else None
+    other = case.workload_of(pod_object) if pod_object is not None else None
     return other if other is not workload else None
 
 
-def _counts_others(case: Case, hpa: Object, workload: Workload, other: Workload, unset: re.Match[str]) -> Finding:
-    """An autoscaler counts all pods that the selector of what it scales matches, whoever owns them."""
+def _build_selector_overlap_finding(
+    case: Case, hpa: Object, workload: Workload, other: Workload, no_request: re.Match[str]
+) -> Finding:
+    """Build the finding for an HPA whose target's selector also matches another workload's pods.
+
+    An HPA measures every pod that matches the selector, regardless of ownership.
+    """
     labels = ",".join(f"{k}={v}" for k, v in fields.strings(workload.object, "spec", "selector", "matchLabels").items())
-    without = f"container {unset['container']} has no request for {unset['resource']}"
+    problem = f"container {no_request['container']} has no request for {no_request['resource']}"
     return of_object(
         Cause.HPA_CANNOT_SCALE,
         other.object,
         confidence=86,
         summary=f"HPA {fields.name(hpa)} cannot scale {workload.ref}: its selector {labels} matches the pods of "
-        f"{other.ref} as well, whose {without}",
+        f"{other.ref} as well, whose {problem}",
         evidence=(
-            *(citing.of_object(hpa, f"status.conditions[{n}].message") for n in _unable(hpa)),
+            *(citing.of_object(hpa, f"status.conditions[{n}].message") for n in _find_missing_request_condition(hpa)),
             citing.of_object(workload.object, "spec.selector.matchLabels"),
         ),
         facts={
             "hpa": fields.name(hpa),
             "reason": "PodsOfOthers",
             "remedy": Remedy(
-                f"Give the pods of {other.short} other labels than {labels}; until then a "
-                f"request for {unset['resource']} in container {unset['container']} helps.",
+                f"Relabel the pods of {other.short} so that they do not match {labels}. Until then, add a request "
+                f"for {no_request['resource']} to container {no_request['container']}.",
                 target=other.short,
             ),
-            "avoid": f"a change of {workload.short}: its own pods have requests",
+            "avoid": f"changing {workload.short}: its own pods have requests",
         },
         about=[hpa, workload, other],
     )
 
 
-def _unable(hpa: Object) -> list[int]:
-    """Where the HPA says that it has no figures."""
+def _find_missing_request_condition(hpa: Object) -> list[int]:
+    """Return the index of the first HPA condition that reports a missing request, as a list of at most one."""
     conditions = enumerate(fields.items(hpa, "status", "conditions"))
     return [n for n, condition in conditions if _NO_REQUEST.search(fields.text(condition, "message"))][:1]

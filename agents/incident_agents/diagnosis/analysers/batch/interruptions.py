@@ -1,4 +1,4 @@
-"""Pods of a Job that somebody else ended: a descheduler, an autoscaler, a drain, a pod of higher priority."""
+"""Job pods terminated externally: by a descheduler, an autoscaler, a drain or preemption."""
 
 from __future__ import annotations
 
@@ -13,26 +13,30 @@ from incident_commander.evidence.lines import clean_line
 from incident_commander.ports import Object
 
 _REMEDIES: Mapping[str, str] = {
-    "PreemptionByScheduler": "Give it a higher priorityClassName, or room of its own: pods of higher priority took its "
-    "place. Then run it again.",
-    "DeletionByTaintManager": "Run it again; let its pods tolerate that taint for as long as the work takes, or run on "
-    "nodes that stay.",
+    "PreemptionByScheduler": (
+        "The Job's pods were preempted. Give the Job a higher priorityClassName or dedicated capacity, then rerun it."
+    ),
+    "DeletionByTaintManager": (
+        "Rerun the Job. Let its pods tolerate the taint for the duration of the run, or schedule them on stable nodes."
+    ),
 }
-_AGAIN = "Run it again; a podFailurePolicy that ignores DisruptionTarget does not count such ends."
+_DEFAULT_REMEDY = (
+    "Rerun the Job. Add a podFailurePolicy that ignores DisruptionTarget so that disruptions do not count as failures."
+)
 """https://kubernetes.io/docs/concepts/workloads/pods/disruptions/#pod-disruption-conditions"""
 _SHUTDOWN = "imminent node shutdown"
-"""In the message of its pods: https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/"""
-_STAY = (
-    "Run it again. A podFailurePolicy that ignores DisruptionTarget has such a pod replaced; work that cannot begin "
-    "anew belongs on nodes that stay (on demand, not spot)."
+"""Part of the pod's status message: https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/"""
+_SHUTDOWN_REMEDY = (
+    "Rerun the Job. Add a podFailurePolicy that ignores DisruptionTarget so that such pods are replaced. Run work "
+    "that cannot be repeated on on-demand nodes, not spot nodes."
 )
-_LEAST = 0.5
-"""Of its failures: else it has another reason as well."""
+_MIN_EVICTED_RATIO = 0.5
+"""The fraction of a Job's failures that evictions must explain. Below it, the Job also has another problem."""
 
 
 @dataclass(frozen=True, slots=True)
 class Interruption:
-    """``words`` go on after what the Job says of its failure."""
+    """An external termination of a Job's pods. ``words`` is appended to the Job's failure reason."""
 
     words: str
     remedy: str
@@ -40,39 +44,39 @@ class Interruption:
 
 
 def interruption(case: Case, job: Object) -> Interruption | None:
-    """None where its program failed by itself, or nobody knows."""
-    return _by_events(case, job) or _by_conditions(case, job)
+    """Return how the Job was interrupted, or None if the application failed or the reason is unknown."""
+    return _detect_from_events(case, job) or _detect_from_conditions(case, job)
 
 
-def _by_events(case: Case, job: Object) -> Interruption | None:
-    """Who did it says so, also of pods that are gone."""
+def _detect_from_events(case: Case, job: Object) -> Interruption | None:
+    """Detect an interruption from eviction events, which outlive the evicted pods."""
     events = removals(case, job)
-    ended = {fields.text(event, "involvedObject", "name") for event in events}
+    evicted = {fields.text(event, "involvedObject", "name") for event in events}
     failures = fields.integer(job, "status", "failed") or 0
-    if not ended or len(ended) < _LEAST * failures or _failed_itself(case, job):
+    if not evicted or len(evicted) < _MIN_EVICTED_RATIO * failures or _has_application_failure(case, job):
         return None
     last = events[-1]
-    who, reason = source_of(last).rpartition("/")[2], clean_line(fields.text(last, "reason"))[:80]
-    said = clean_line(fields.text(last, "message"))[:160]
+    source, reason = source_of(last).rpartition("/")[2], clean_line(fields.text(last, "reason"))[:80]
+    message = clean_line(fields.text(last, "message"))[:160]
     return Interruption(
-        f"{who} evicted {len(ended)} of its pods ({reason}: {said}), the program did not fail",
-        remedy_against(f"{who} {reason}", fields.name(job)),
+        f"{source} evicted {len(evicted)} of its pods ({reason}: {message}); the application did not fail",
+        remedy_against(f"{source} {reason}", fields.name(job)),
         tuple(citing.of_event(event) for event in events[-2:]),
     )
 
 
-def _failed_itself(case: Case, job: Object) -> bool:
-    """Whether a pod that is still there failed, and nothing says that somebody ended it."""
+def _has_application_failure(case: Case, job: Object) -> bool:
+    """Return True if any of the Job's remaining pods failed without a DisruptionTarget condition."""
     failed = [pod for pod in case.topology.pods_of(job) if pods.phase(pod) == "Failed"]
     return any(fields.condition(pod, "DisruptionTarget").get("status") != "True" for pod in failed)
 
 
-def _by_conditions(case: Case, job: Object) -> Interruption | None:
-    """The failed pods say that they were evicted, preempted or deleted; none if one failed by itself."""
+def _detect_from_conditions(case: Case, job: Object) -> Interruption | None:
+    """Detect an interruption from pod conditions. Every failed pod must have been evicted, preempted or deleted."""
     failed = [pod for pod in case.topology.pods_of(job) if pods.phase(pod) == "Failed"]
-    if not failed or _failed_itself(case, job):
+    if not failed or _has_application_failure(case, job):
         return None
-    found = [
+    disruptions = [
         (pod, n, condition)
         for pod in failed
         for n, condition in enumerate(fields.items(pod, "status", "conditions"))
@@ -80,11 +84,13 @@ def _by_conditions(case: Case, job: Object) -> Interruption | None:
     ]
     if all(_SHUTDOWN in fields.text(pod, "status", "message") for pod in failed):
         cited = tuple(citing.of_object(pod, "status.message") for pod in failed[:2])
-        return Interruption("its pods were ended by a node shutdown, the program did not fail", _STAY, cited)
-    reasons = sorted({fields.text(condition, "reason") for _, _, condition in found} - {""})
-    named = f" ({', '.join(reasons)})" if reasons else ""
+        return Interruption(
+            "its pods were terminated by a node shutdown; the application did not fail", _SHUTDOWN_REMEDY, cited
+        )
+    reasons = sorted({fields.text(condition, "reason") for _, _, condition in disruptions} - {""})
+    reason_list = f" ({', '.join(reasons)})" if reasons else ""
     return Interruption(
-        f"its pods were ended from outside{named}, the program did not fail",
-        next((_REMEDIES[reason] for reason in reasons if reason in _REMEDIES), _AGAIN),
-        tuple(citing.of_object(pod, f"status.conditions[{n}].reason") for pod, n, _ in found[:2]),
+        f"its pods were terminated externally{reason_list}; the application did not fail",
+        next((_REMEDIES[reason] for reason in reasons if reason in _REMEDIES), _DEFAULT_REMEDY),
+        tuple(citing.of_object(pod, f"status.conditions[{n}].reason") for pod, n, _ in disruptions[:2]),
     )

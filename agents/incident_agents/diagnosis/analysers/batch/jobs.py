@@ -1,4 +1,4 @@
-"""A Job has failed, a CronJob keeps failing, or its Job hangs and keeps the next ones from starting."""
+"""Failed Jobs, failing CronJobs, and hung Jobs that block later runs."""
 
 from __future__ import annotations
 
@@ -32,98 +32,108 @@ QUESTION = Question(
     causes={Cause.CRON_JOB_FAILING, Cause.JOB_FAILED},
     needs=Needs(kinds=(kinds.JOB,), events=True),
 )
-_LONG, _TIMES, _MISSED = timedelta(hours=1), 3, 3
-"""What hangs: a Job that takes three times as long as any before it, or an hour, and that several runs waited for."""
-_NEARLY = 0.7
-"""Of its deadline: what took so long before had little time left."""
-_SETTLES = timedelta(minutes=5)
-"""A sidecar that is told to end has ended by then."""
-_LONG_AGO = 40
-"""Failed Jobs stay until somebody deletes them: one that nobody was called for since yesterday is history."""
-_HEADLINE = 200
-"""Characters of what it said last that a summary has room for."""
+_DEFAULT_HUNG_AFTER, _HUNG_FACTOR, _MIN_MISSED_RUNS = timedelta(hours=1), 3, 3
+"""A Job is hung after 3 times its longest earlier run (an hour without history), once it has blocked 3 runs."""
+_NEAR_DEADLINE_RATIO = 0.7
+"""An earlier run that used this fraction of the deadline suggests that the deadline is too short."""
+_SIDECAR_GRACE_PERIOD = timedelta(minutes=5)
+"""Long enough for a sidecar to exit after being asked to."""
+_OLD_FAILURE_CONFIDENCE = 40
+"""The confidence for an old failure without an alert. Failed Jobs remain until they are deleted."""
+_MAX_QUOTE_LENGTH = 200
+"""The maximum length of the exit message quoted in a summary."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """Failing CronJobs, and failed Jobs that no CronJob owns (or that are the target themselves)."""
+    """Yield findings for failing CronJobs, and for failed Jobs that are standalone or the Incident's target."""
     for cron_job in case.evidence.of(kinds.CRON_JOB):
-        found = (
-            _unstarted(case, cron_job)
-            or _piled_up(case, cron_job)
-            or _cron_job(case, cron_job)
-            or _held_up(case, cron_job)
+        finding = (
+            _check_schedule(case, cron_job)
+            or _check_overlapping_runs(case, cron_job)
+            or _check_failed_runs(case, cron_job)
+            or _check_hung_run(case, cron_job)
             or (by_another_clock(cron_job) if case.evidence.pasted and not case.sick else None)
         )
-        if found is not None:
-            yield found
+        if finding is not None:
+            yield finding
     for job in case.evidence.of(kinds.JOB):
-        alone = case.topology.owner(job) is None and not followed(case, job)
-        if (alone or case.is_target(job)) and (found := _job(case, job) or _unended(case, job)) is not None:
-            yield found
+        standalone = case.topology.owner(job) is None and not followed(case, job)
+        if (standalone or case.is_target(job)) and (
+            finding := _check_failed_job(case, job) or _check_blocking_sidecar(case, job)
+        ) is not None:
+            yield finding
 
 
 _MISSED_STARTS = Remedy(
-    "Set startingDeadlineSeconds of CronJob {name} (as 200): with more than 100 missed starts none is made without it.",
+    "Set startingDeadlineSeconds of CronJob {name} (for example 200). Without it, no Job is created after more than "
+    "100 missed starts.",
     target="CronJob/{name}",
 )
-_NOT_STARTED = {
+_SCHEDULE_REMEDIES = {
     "TooManyMissedTimes": _MISSED_STARTS,
     "FailedNeedsStart": _MISSED_STARTS,  # until Kubernetes 1.21
     "InvalidSchedule": Remedy(
-        'Correct spec.schedule of CronJob {name}: five fields, as "0 3 * * *".', target="CronJob/{name}"
+        'Correct spec.schedule of CronJob {name}: use five fields, such as "0 3 * * *".', target="CronJob/{name}"
     ),
     "UnparseableSchedule": Remedy(
-        'Correct spec.schedule of CronJob {name}: five fields, as "0 3 * * *".', target="CronJob/{name}"
+        'Correct spec.schedule of CronJob {name}: use five fields, such as "0 3 * * *".', target="CronJob/{name}"
     ),
     "UnknownTimeZone": Remedy(
-        "Correct spec.timeZone of CronJob {name}: a name of the time zone database, as Europe/Berlin.",
+        "Correct spec.timeZone of CronJob {name}: use an IANA time zone name, such as Europe/Berlin.",
         target="CronJob/{name}",
     ),
 }
-"""By reasons of the controller:
-https://github.com/kubernetes/kubernetes/blob/master/pkg/controller/cronjob/cronjob_controllerv2.go"""
-_LEAST_DEADLINE = 10
-"""Seconds; the controller looks every ten:
-https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#starting-deadline"""
+"""Remedies by event reason:
+https://github.com/kubernetes/kubernetes/blob/master/pkg/controller/cronjob/cronjob_controllerv2.go
+"""
+_MIN_DEADLINE_SECONDS = 10
+"""The CronJob controller checks schedules every 10 seconds:
+https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#starting-deadline
+"""
 
 
-def _unstarted(case: Case, cron_job: Object) -> Finding | None:
-    """Its controller does not start any Job, and says why or cannot be in time."""
+def _check_schedule(case: Case, cron_job: Object) -> Finding | None:
+    """Return a finding if the CronJob starts no Jobs because of a schedule error or a too short starting deadline."""
     name = fields.name(cron_job)
-    told = next(iter(case.events(cron_job, *_NOT_STARTED)), None)
+    event = next(iter(case.events(cron_job, *_SCHEDULE_REMEDIES)), None)
     deadline = fields.integer(cron_job, "spec", "startingDeadlineSeconds")
-    late = (
-        deadline is not None and deadline < _LEAST_DEADLINE and not fields.text(cron_job, "status", "lastScheduleTime")
+    deadline_too_short = (
+        deadline is not None
+        and deadline < _MIN_DEADLINE_SECONDS
+        and not fields.text(cron_job, "status", "lastScheduleTime")
     )
-    if told is None and not late:
+    if event is None and not deadline_too_short:
         return None
-    words = f"its startingDeadlineSeconds is {deadline}, and the controller looks every ten"
+    detail = f"its startingDeadlineSeconds is {deadline}, but the controller checks only every 10 seconds"
     remedy = Remedy(
-        f"Raise startingDeadlineSeconds of CronJob {name} to 60 or more, or leave it out.", target=f"CronJob/{name}"
+        f"Raise startingDeadlineSeconds of CronJob {name} to 60 or more, or remove it.", target=f"CronJob/{name}"
     )
     evidence = [citing.of_object(cron_job, "spec.startingDeadlineSeconds")]
-    if told is not None:
-        words = clean_line(fields.text(told, "message"))[:300]
-        remedy = _NOT_STARTED[fields.text(told, "reason")].format(name=name)
-        evidence = [citing.of_event(told)]
+    if event is not None:
+        detail = clean_line(fields.text(event, "message"))[:300]
+        remedy = _SCHEDULE_REMEDIES[fields.text(event, "reason")].format(name=name)
+        evidence = [citing.of_event(event)]
     return of_object(
         Cause.CRON_JOB_FAILING,
         cron_job,
-        confidence=84 if told is not None else 66,
-        summary=f"CronJob {name} starts no Jobs: {words}",
+        confidence=84 if event is not None else 66,
+        summary=f"CronJob {name} starts no Jobs: {detail}",
         evidence=evidence,
-        facts={"cronJob": name, "failures": "0", "failure": words, "remedy": remedy},
+        facts={"cronJob": name, "failures": "0", "failure": detail, "remedy": remedy},
     )
 
 
-_MANY = 4
-"""Runs at once: with fewer one of them may only be late."""
+_MIN_CONCURRENT_RUNS = 4
+"""Fewer concurrent runs may just mean that one run is slow."""
 
 
-def _piled_up(case: Case, cron_job: Object) -> Finding | None:
-    """Runs that take longer than the time between them, and take the room of others."""
+def _check_overlapping_runs(case: Case, cron_job: Object) -> Finding | None:
+    """Return a finding if runs outlast the schedule interval and accumulate, using up cluster capacity."""
     active = fields.items(cron_job, "status", "active")
-    if len(active) < _MANY or fields.text(cron_job, "spec", "concurrencyPolicy") in ("Forbid", "Replace"):
+    if len(active) < _MIN_CONCURRENT_RUNS or fields.text(cron_job, "spec", "concurrencyPolicy") in (
+        "Forbid",
+        "Replace",
+    ):
         return None
     waiting = [w for w, pod in case.sick if fields.condition(pod, "PodScheduled").get("status") == "False"]
     name = fields.name(cron_job)
@@ -131,14 +141,16 @@ def _piled_up(case: Case, cron_job: Object) -> Finding | None:
         Cause.CRON_JOB_FAILING,
         cron_job,
         confidence=92 if waiting else 58,
-        summary=f"{len(active)} runs of CronJob {name} go on at once: it starts one by "
-        f"{fields.text(cron_job, 'spec', 'schedule')}, and each takes longer than that",
+        summary=(
+            f"CronJob {name} has {len(active)} concurrent runs: each takes longer than the interval of its schedule "
+            f"({fields.text(cron_job, 'spec', 'schedule')})"
+        ),
         evidence=[citing.of_object(cron_job, "status.active"), citing.of_object(cron_job, "spec.schedule")],
         facts={
             "cronJob": name,
             "remedy": Remedy(
-                f"Set concurrencyPolicy: Forbid in CronJob {name}, or have it start less "
-                "often; then delete the runs that nobody needs.",
+                f"Set concurrencyPolicy: Forbid in CronJob {name}, or schedule it less often. Then delete the "
+                "unneeded Jobs.",
                 target=f"CronJob/{name}",
             ),
         },
@@ -146,219 +158,239 @@ def _piled_up(case: Case, cron_job: Object) -> Finding | None:
     )
 
 
-def _unended(case: Case, job: Object) -> Finding | None:
-    """Its work is done, and a sidecar keeps it from completing."""
-    kept = _kept_by(case, job) if finished_at(job) is None else ""
-    since = fields.moment(job, "status", "startTime")
-    if not kept or (since is not None and case.now - since < _SETTLES):
+def _check_blocking_sidecar(case: Case, job: Object) -> Finding | None:
+    """Return a finding if the Job's work is done but a running sidecar prevents completion."""
+    sidecars = _find_running_sidecars(case, job) if finished_at(job) is None else ""
+    started_at = fields.moment(job, "status", "startTime")
+    if not sidecars or (started_at is not None and case.now - started_at < _SIDECAR_GRACE_PERIOD):
         return None
-    words = f"its work is done, but the sidecar {kept} goes on running"
+    detail = f"its work is done, but the sidecar {sidecars} is still running"
     return of_object(
         Cause.JOB_FAILED,
         job,
         confidence=72,
-        summary=f"Job {fields.name(job)} does not complete: {words}",
+        summary=f"Job {fields.name(job)} does not complete: {detail}",
         evidence=[citing.of_object(pod, "status.containerStatuses") for pod in case.topology.pods_of(job)[:1]],
-        facts={"job": fields.name(job), "failure": words, "remedy": _SIDECAR.format(sidecar=kept)},
+        facts={"job": fields.name(job), "failure": detail, "remedy": _SIDECAR_REMEDY.format(sidecar=sidecars)},
         about=case.topology.pods_of(job),
     )
 
 
-def _failures(job: Object) -> int:
-    """Pods that failed."""
+def _count_failed_pods(job: Object) -> int:
+    """Return the number of the Job's pods that failed."""
     return fields.integer(job, "status", "failed") or 0
 
 
-def _cron_job(case: Case, cron_job: Object) -> Finding | None:
-    # What was started before the last success is history, though its Job is kept.
-    well = fields.moment(cron_job, "status", "lastSuccessfulTime")
+def _check_failed_runs(case: Case, cron_job: Object) -> Finding | None:
+    # Ignore retained Jobs that failed before the last successful run.
+    last_success = fields.moment(cron_job, "status", "lastSuccessfulTime")
     owned = [
         job
         for job in case.topology.under(cron_job, kinds.JOB)
-        if well is None or (made := fields.created(job)) is None or made >= well or not (failed(job) or _failures(job))
+        if last_success is None
+        or (created_at := fields.created(job)) is None
+        or created_at >= last_success
+        or not (failed(job) or _count_failed_pods(job))
     ]
-    ended = [(at, job) for job in owned if (at := finished_at(job)) is not None]
-    ended.sort(key=lambda pair: pair[0], reverse=True)
-    failures = len(list(takewhile(failed, (job for _, job in ended))))
-    retrying = [j for j in owned if finished_at(j) is None and _failures(j)]
+    finished = [(at, job) for job in owned if (at := finished_at(job)) is not None]
+    finished.sort(key=lambda pair: pair[0], reverse=True)
+    failures = len(list(takewhile(failed, (job for _, job in finished))))
+    retrying = [j for j in owned if finished_at(j) is None and _count_failed_pods(j)]
     if not retrying and (failures == 0 or fields.flag(cron_job, "spec", "suspend")):
         return None
-    last = ended[0][1] if failures else retrying[0]
-    failure, evidence = _failure(case, last)
-    said, advice = _last_words(case, last)
+    last = finished[0][1] if failures else retrying[0]
+    failure, evidence = _describe_failure(case, last)
+    exit_message, advice = _explain_exit(case, last)
     if (interrupted := interruption(case, last)) is not None:
         advice = {"remedy": interrupted.remedy}
     name = fields.name(cron_job)
-    which = f"{failures} Jobs failed, the latest is" if failures > 1 else "Job failed,"
+    outcome = f"{failures} Jobs failed, the latest is" if failures > 1 else "Job failed,"
     return of_object(
         Cause.CRON_JOB_FAILING,
         cron_job,
         confidence=80 if failures >= 2 else 70 if failures == 1 else 58,
-        summary=f"CronJob {name}: its last {which} {fields.name(last)} ({failure}){said}",
-        evidence=(*evidence, *_last_success(cron_job)),
+        summary=f"CronJob {name}: its last {outcome} {fields.name(last)} ({failure}){exit_message}",
+        evidence=(*evidence, *_cite_last_success(cron_job)),
         facts={"cronJob": name, "job": fields.name(last), "failures": str(max(failures, 1)), "failure": failure}
         | advice
-        | _too_late(last, failure, owned),
+        | _advise_on_deadline(last, failure, owned),
         about=owned,
     )
 
 
-def _held_up(case: Case, cron_job: Object) -> Finding | None:
-    """Under concurrencyPolicy Forbid a Job that never ends is the last one, and nothing ever fails."""
+def _check_hung_run(case: Case, cron_job: Object) -> Finding | None:
+    """Return a finding if a hung Job blocks later runs under concurrencyPolicy Forbid, which reports no failure."""
     owned = case.topology.under(cron_job, kinds.JOB)
-    begun = {fields.name(j): at for j in owned if (at := fields.moment(j, "status", "startTime")) is not None}
-    running = [j for j in owned if fields.name(j) in begun and finished_at(j) is None]
+    start_times = {fields.name(j): at for j in owned if (at := fields.moment(j, "status", "startTime")) is not None}
+    running = [j for j in owned if fields.name(j) in start_times and finished_at(j) is None]
     if fields.text(cron_job, "spec", "concurrencyPolicy") != "Forbid" or not running:
         return None
-    job = min(running, key=lambda j: begun[fields.name(j)])
-    lasts = case.now - begun[fields.name(job)]
-    usual = [at - begun[fields.name(j)] for j in owned if fields.name(j) in begun and (at := finished_at(j))]
-    if lasts < (_TIMES * max(usual) if usual else _LONG):
+    job = min(running, key=lambda j: start_times[fields.name(j)])
+    elapsed = case.now - start_times[fields.name(job)]
+    durations = [
+        at - start_times[fields.name(j)] for j in owned if fields.name(j) in start_times and (at := finished_at(j))
+    ]
+    if elapsed < (_HUNG_FACTOR * max(durations) if durations else _DEFAULT_HUNG_AFTER):
         return None
-    refused = case.events(cron_job, "JobAlreadyActive")[:1]
-    missed = sum(fields.integer(e, "count") or 1 for e in refused)
-    called = any(workload.ref == reference(cron_job) for _, workload in alerted(case))
-    if missed < _MISSED and not called:
+    skip_events = case.events(cron_job, "JobAlreadyActive")[:1]
+    missed = sum(fields.integer(e, "count") or 1 for e in skip_events)
+    has_alert = any(workload.ref == reference(cron_job) for _, workload in alerted(case))
+    if missed < _MIN_MISSED_RUNS and not has_alert:
         return None
-    name, hours = fields.name(cron_job), lasts.total_seconds() / 3600
-    without = f", and {missed} more were not started because of it" if missed else ""
-    words = f"Job {fields.name(job)} is still running after {hours:.1f} hours"
-    kept = _kept_by(case, job)
+    name, hours = fields.name(cron_job), elapsed.total_seconds() / 3600
+    skipped_note = f", and {missed} more were not started because of it" if missed else ""
+    detail = f"Job {fields.name(job)} is still running after {hours:.1f} hours"
+    sidecars = _find_running_sidecars(case, job)
     facts = {"cronJob": name, "job": fields.name(job), "failures": str(missed)}
-    if kept:
-        words += f": its work is done, but the sidecar {kept} goes on running"
-        facts["remedy"] = _SIDECAR.format(sidecar=kept)
+    if sidecars:
+        detail += f": its work is done, but the sidecar {sidecars} is still running"
+        facts["remedy"] = _SIDECAR_REMEDY.format(sidecar=sidecars)
     else:
-        ends = f"kubectl delete job {fields.name(job)} -n {fields.namespace(job)}"
-        facts["remedy"] = f"See what it waits for, then end it: {ends}; give its Jobs activeDeadlineSeconds."
-    said = [cited for pod in case.topology.pods_of(job) for cited in last_words(case, pod)]
+        delete_command = f"kubectl delete job {fields.name(job)} -n {fields.namespace(job)}"
+        facts["remedy"] = (
+            f"Check what the Job is waiting for, then delete it: {delete_command}. Set activeDeadlineSeconds in the "
+            "Job template."
+        )
+    log_citations = [cited for pod in case.topology.pods_of(job) for cited in last_words(case, pod)]
     return of_object(
         Cause.CRON_JOB_FAILING,
         cron_job,
-        confidence=76 if called and missed else 68,
-        summary=f"CronJob {name} starts no Jobs: {words}{without}",
+        confidence=76 if has_alert and missed else 68,
+        summary=f"CronJob {name} starts no Jobs: {detail}{skipped_note}",
         evidence=(
-            *(citing.of_event(e) for e in refused),
+            *(citing.of_event(e) for e in skip_events),
             citing.of_object(job, "status.startTime"),
             citing.of_object(cron_job, "spec.concurrencyPolicy"),
-            *_last_success(cron_job),
-            *said[:2],
+            *_cite_last_success(cron_job),
+            *log_citations[:2],
         ),
-        facts=facts | {"failure": words},
+        facts=facts | {"failure": detail},
         about=owned,
     )
 
 
-_SIDECAR = (
-    "Make {sidecar} a native sidecar (an init container with restartPolicy Always), or keep it out of this Job: for "
-    "Istio by the label sidecar.istio.io/inject=false. Delete the Job that hangs."
+_SIDECAR_REMEDY = (
+    "Make {sidecar} a native sidecar (an init container with restartPolicy Always), or exclude it from this Job "
+    "(Istio: label sidecar.istio.io/inject=false). Delete the hung Job."
 )
 """https://kubernetes.io/docs/concepts/workloads/pods/sidecar-containers/#jobs-with-sidecar-containers"""
 
 
-def _kept_by(case: Case, job: Object) -> str:
-    """A container that runs on after another one of its pod has ended well: a Job waits for all of them."""
+def _find_running_sidecars(case: Case, job: Object) -> str:
+    """Return the names of containers still running after another in the pod succeeded. A Job waits for all of them."""
     for pod in case.topology.pods_of(job):
-        own = [container for container in pods.containers(pod) if not container.init]
-        done = [c for c in own if fields.integer(c.status, "state", "terminated", "exitCode") == 0]
-        left = [c.name for c in own if c.running]
-        if done and left:
-            return ", ".join(left[:3])
+        containers = [container for container in pods.containers(pod) if not container.init]
+        succeeded = [c for c in containers if fields.integer(c.status, "state", "terminated", "exitCode") == 0]
+        running = [c.name for c in containers if c.running]
+        if succeeded and running:
+            return ", ".join(running[:3])
     return ""
 
 
-def _last_success(cron_job: Object) -> list[Citation]:
-    known = fields.text(cron_job, "status", "lastSuccessfulTime")
-    return [citing.of_object(cron_job, "status.lastSuccessfulTime")] if known else []
+def _cite_last_success(cron_job: Object) -> list[Citation]:
+    timestamp = fields.text(cron_job, "status", "lastSuccessfulTime")
+    return [citing.of_object(cron_job, "status.lastSuccessfulTime")] if timestamp else []
 
 
-def _job(case: Case, job: Object) -> Finding | None:
-    if fields.condition(job, "Complete").get("status") == "True" or not (failed(job) or _failures(job)):
+def _check_failed_job(case: Case, job: Object) -> Finding | None:
+    if fields.condition(job, "Complete").get("status") == "True" or not (failed(job) or _count_failed_pods(job)):
         return None
-    failure, evidence = _failure(case, job)
+    failure, evidence = _describe_failure(case, job)
     facts = {"job": fields.name(job), "failure": failure}
-    ended = interruption(case, job)
-    if ended is not None:
-        facts["remedy"] = ended.remedy
-        facts["avoid"] = "a rollback, or a search in the program: it did not fail"
+    interrupted = interruption(case, job)
+    if interrupted is not None:
+        facts["remedy"] = interrupted.remedy
+        facts["avoid"] = "rolling back or debugging the application: it did not fail"
     else:
-        facts |= _too_late(job, failure, ())
-    codes = (ended["exitCode"] for pod in case.topology.pods_of(job) for _, _, ended in _failed_ends(pod))
+        facts |= _advise_on_deadline(job, failure, ())
+    codes = (
+        termination["exitCode"]
+        for pod in case.topology.pods_of(job)
+        for _, _, termination in _iter_failed_containers(pod)
+    )
     if (code := next(codes, None)) is not None:
         facts["exitCode"] = str(code)
-    said, advice = _last_words(case, job)
-    if ended is None and (after := aftermath(case, job)) is not None:
-        said, evidence, advice = said + after.words, [*evidence, after.cited], after.advice | advice
+    exit_message, advice = _explain_exit(case, job)
+    if interrupted is None and (impact := aftermath(case, job)) is not None:
+        exit_message, evidence, advice = exit_message + impact.words, [*evidence, impact.cited], impact.advice | advice
     return of_object(
         Cause.JOB_FAILED,
         job,
-        confidence=_LONG_AGO if is_over(case, job) else 78 if failed(job) or ended is not None else 58,
-        summary=f"Job {fields.name(job)} {'failed' if failed(job) else 'is failing'}: {failure}{said}",
+        confidence=_OLD_FAILURE_CONFIDENCE
+        if is_over(case, job)
+        else 78
+        if failed(job) or interrupted is not None
+        else 58,
+        summary=f"Job {fields.name(job)} {'failed' if failed(job) else 'is failing'}: {failure}{exit_message}",
         evidence=evidence,
         facts=advice | facts,
         about=[*case.topology.pods_of(job), *made_with(case, job)],
     )
 
 
-def _too_late(job: Object, failure: str, before: Sequence[Object]) -> dict[str, str]:
-    """What helps a Job that is ended at its deadline. ``before``: others of its CronJob."""
+def _advise_on_deadline(job: Object, failure: str, other_runs: Sequence[Object]) -> dict[str, str]:
+    """Return advice for a Job that exceeded activeDeadlineSeconds, based on its CronJob's other runs."""
     if not failure.startswith("DeadlineExceeded"):
         return {}
-    most = fields.integer(job, "spec", "activeDeadlineSeconds")
-    if most is None:
+    deadline = fields.integer(job, "spec", "activeDeadlineSeconds")
+    if deadline is None:
         return {}
-    took = [
+    durations = [
         (end - start).total_seconds()
-        for one in before
-        if not failed(one)
-        and (start := fields.moment(one, "status", "startTime")) is not None
-        and (end := finished_at(one)) is not None
+        for run in other_runs
+        if not failed(run)
+        and (start := fields.moment(run, "status", "startTime")) is not None
+        and (end := finished_at(run)) is not None
     ]
-    longest = max(took, default=0.0)
-    if longest >= _NEARLY * most:
-        words = (
-            f"Raise activeDeadlineSeconds (now {most}): it has needed up to {longest:.0f} s before, and needs more now."
-        )
+    longest = max(durations, default=0.0)
+    if longest >= _NEAR_DEADLINE_RATIO * deadline:
+        remedy = f"Raise activeDeadlineSeconds (now {deadline}): earlier runs already took up to {longest:.0f} s."
     else:
-        words = f"See in its log how far it came; if it needs longer, raise activeDeadlineSeconds (now {most})."
-    return {"remedy": words}
+        remedy = (
+            f"Check the Job's progress in its log. If it needs more time, raise activeDeadlineSeconds (now {deadline})."
+        )
+    return {"remedy": remedy}
 
 
-def _last_words(case: Case, job: Object) -> tuple[str, dict[str, str]]:
-    """Why its program ended, as the end of a sentence, and the facts that say what helps; empty where nobody knows."""
-    ends = ((pod, name) for pod in case.topology.pods_of(job) for name, _, _ in _failed_ends(pod))
-    why = next(filter(None, (exit_reason(case, pod, name, _HEADLINE) for pod, name in ends)), None)
-    if why is None:
+def _explain_exit(case: Case, job: Object) -> tuple[str, dict[str, str]]:
+    """Return the Job's exit message as a summary suffix, and advice facts. Both are empty if the reason is unknown."""
+    failed_containers = (
+        (pod, name) for pod in case.topology.pods_of(job) for name, _, _ in _iter_failed_containers(pod)
+    )
+    reason = next(
+        filter(None, (exit_reason(case, pod, name, _MAX_QUOTE_LENGTH) for pod, name in failed_containers)), None
+    )
+    if reason is None:
         return "", {}
-    return f": {why.said}", why.advice
+    return f": {reason.said}", reason.advice
 
 
-def _failed_ends(pod: Object) -> Iterator[tuple[str, str, dict[str, Any]]]:
-    """Of its containers that failed: name, and path and content of their termination."""
+def _iter_failed_containers(pod: Object) -> Iterator[tuple[str, str, dict[str, Any]]]:
+    """Yield the name, status path and termination state of each container that exited with an error."""
     for container in pods.containers(pod):
-        path, ended = container.termination() or ("", {})
-        if fields.integer(ended, "exitCode"):
-            yield container.name, path, ended
+        path, termination = container.termination() or ("", {})
+        if fields.integer(termination, "exitCode"):
+            yield container.name, path, termination
 
 
-def _failure(case: Case, job: Object) -> tuple[str, list[Citation]]:
+def _describe_failure(case: Case, job: Object) -> tuple[str, list[Citation]]:
     evidence: list[Citation] = []
-    told = case.events(job, "BackoffLimitExceeded", "DeadlineExceeded")[:1]
-    uncounted = fields.text(told[0], "reason") if told else ""
-    words = f"{_failures(job)} pods failed" if _failures(job) else uncounted
+    events = case.events(job, "BackoffLimitExceeded", "DeadlineExceeded")[:1]
+    event_reason = fields.text(events[0], "reason") if events else ""
+    description = f"{_count_failed_pods(job)} pods failed" if _count_failed_pods(job) else event_reason
     for n, condition in enumerate(fields.items(job, "status", "conditions")):
         if condition.get("type") == "Failed" and condition.get("status") == "True":
             reason = clean_line(fields.text(condition, "reason"))[:100]
-            words = reason or words
+            description = reason or description
             evidence.append(citing.of_object(job, f"status.conditions[{n}].reason"))
             evidence.append(citing.of_object(job, f"status.conditions[{n}].message"))
     if fields.integer(job, "status", "failed") is not None:
         evidence.append(citing.of_object(job, "status.failed"))
-    if (ended := interruption(case, job)) is not None:
-        words = f"{words}; {ended.words}" if words else ended.words
-        evidence += ended.cited
+    if (interrupted := interruption(case, job)) is not None:
+        description = f"{description}; {interrupted.words}" if description else interrupted.words
+        evidence += interrupted.cited
     for pod in case.topology.pods_of(job)[:3]:
-        evidence += [citing.of_object(pod, f"{path}.exitCode") for _, path, _ in _failed_ends(pod)]
+        evidence += [citing.of_object(pod, f"{path}.exitCode") for _, path, _ in _iter_failed_containers(pod)]
         evidence += quote(case, pod)
-    evidence += [citing.of_event(e) for e in told]
-    return words or "no reason given", evidence[:9]
+    evidence += [citing.of_event(e) for e in events]
+    return description or "no reason given", evidence[:9]

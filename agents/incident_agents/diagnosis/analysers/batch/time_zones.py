@@ -1,4 +1,4 @@
-"""A CronJob whose container has a time zone, and whose schedule has none: it starts by the control plane's clock.
+"""CronJobs that set TZ in a container but no ``spec.timeZone``, and so run in the control plane's time zone.
 
 https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/#time-zones
 """
@@ -15,11 +15,14 @@ from incident_commander.ports import Object
 
 _HOUR = re.compile(r"\S+\s+\d[\d,-]*\s")
 """A schedule that names hours of the day."""
-_ASKED = 76
+_CONFIDENCE = 76
 
 
 def by_another_clock(cron_job: Object) -> Finding | None:
-    """Only where somebody asks about it: most people know that a schedule is in UTC."""
+    """Return a finding if the CronJob's container sets a time zone that its schedule does not use.
+
+    Call this only for a CronJob that the user asked about: most UTC schedules are intentional.
+    """
     template = fields.mapping(cron_job, "spec", "jobTemplate", "spec", "template", "spec")
     variables = (v for c in fields.items(template, "containers") for v in fields.items(c, "env"))
     zone = next((fields.text(v, "value") for v in variables if fields.text(v, "name") == "TZ"), "")
@@ -32,15 +35,17 @@ def by_another_clock(cron_job: Object) -> Finding | None:
     return of_object(
         Cause.CRON_JOB_FAILING,
         cron_job,
-        confidence=_ASKED,
-        summary=f"CronJob {name} starts at {schedule} by the clock of the control plane (mostly UTC), and not by "
-        f"that of {zone}: TZ of its container does not count for the schedule",
+        confidence=_CONFIDENCE,
+        summary=(
+            f"CronJob {name} evaluates {schedule} in the control plane's time zone (usually UTC), not in {zone}: the "
+            "container's TZ variable does not affect the schedule"
+        ),
         evidence=[citing.of_object(cron_job, "spec.schedule")],
         facts={
             "reason": "TimeZone",
             "remedy": Remedy(
-                f"Set timeZone: {zone} in the spec of CronJob {name} (Kubernetes 1.27 or "
-                "later); before, write the schedule in UTC.",
+                f"Set timeZone: {zone} in the spec of CronJob {name} (Kubernetes 1.27 or later). On older versions, "
+                "write the schedule in UTC.",
                 target=f"CronJob/{name}",
             ),
         },

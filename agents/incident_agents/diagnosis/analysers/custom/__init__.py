@@ -1,1 +1,1 @@
-"""Custom resources: what they say about themselves, and what somebody paused."""
+"""Analysers for failed, stuck and paused custom resources."""

@@ -1,4 +1,4 @@
-"""A custom resource says in its status that it failed or is stuck, and somebody waits for it."""
+"""Custom resources whose status reports that they have failed or are stuck."""
 
 from __future__ import annotations
 
@@ -33,75 +33,82 @@ QUESTION = Question(
     causes={Cause.CUSTOM_RESOURCE_FAILED, Cause.HPA_CANNOT_SCALE, Cause.TLS_CERTIFICATE_INVALID},
 )
 
-_PATIENCE = timedelta(minutes=15)
-"""What is still being worked on after that is stuck."""
-_RECENT = timedelta(days=1)
-_MANY = 3
-"""Failed ones of a kind that take each other's place."""
-_NAMED, _MISSED, _ALONE, _HARMLESS = 92, 86, 60, 42
-"""An alert names it; somebody who needs it is not well; it failed lately, and all else is well; nobody misses it."""
-_DEPTH = 4
-"""Custom resources that need each other, one after the other."""
-_MOST = 200
-"""Of all that failed."""
-_SHOWN = 2
-"""Remarks in a summary."""
+_STUCK_AFTER = timedelta(minutes=15)
+"""A resource that is still progressing after this long is considered stuck."""
+_MAX_FAILURE_AGE = timedelta(days=1)
+_MIN_FAILED_RUNS = 3
+"""The number of failed runs needed to consider a whole series failing."""
+_ALERTED_CONFIDENCE, _IMPACT_CONFIDENCE, _ISOLATED_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 86, 60, 42
+"""Confidence levels: named by an alert; a dependent is unhealthy; the only recent failure; no visible impact."""
+_MAX_DEPTH = 4
+"""The longest dependency chain followed between custom resources."""
+_MAX_RESOURCES = 200
+"""The maximum number of failed resources to analyse."""
+_MAX_SUMMARY_MESSAGES = 2
+"""The maximum number of status messages in a summary."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each that failed; of what a controller made of it, the innermost words are told."""
-    failed = _failed(case)
-    for top, objects in grouped(failed.values(), lambda obj: _top(case, obj, failed)).items():
-        yield _finding(case, failed[top], objects, failed)
-    for (kind, place, name), errors in unseen(case).items():
-        yield _unread(kind, place, name, errors)
-    yield from (found for found in unattended(case) if not found.about & failed.keys())
+    """Yield a finding for each failed custom resource. Failed children are merged into their owner's finding."""
+    failed = _find_failed_resources(case)
+    for root, objects in grouped(failed.values(), lambda obj: _find_failed_root(case, obj, failed)).items():
+        yield _build_finding(case, failed[root], objects, failed)
+    for (kind, namespace, name), errors in unseen(case).items():
+        yield _build_log_only_finding(kind, namespace, name, errors)
+    yield from (finding for finding in unattended(case) if not finding.about & failed.keys())
     yield from lost_nodes(case)
 
 
-def _unread(kind: str, place: str, name: str, errors: Sequence[ReconcileError]) -> Finding:
-    """Of a resource that only its controller's log tells of."""
-    said = innermost(errors[0].error)
-    obj: Object = {**tools.typed(kind), "metadata": {"name": name, "namespace": place}}
+def _build_log_only_finding(kind: str, namespace: str, name: str, errors: Sequence[ReconcileError]) -> Finding:
+    """Build the finding for a resource that was not collected and appears only in its controller's log."""
+    message = innermost(errors[0].error)
+    obj: Object = {**tools.typed(kind), "metadata": {"name": name, "namespace": namespace}}
     return Finding(
         Cause.CUSTOM_RESOURCE_FAILED,
         target_of(obj),
-        _MISSED if len(errors) > 1 else _ALONE,
-        f"{kind} {name} is not done, says its controller: {said}",
-        tuple(one.cited for one in errors[:3]),
-        {"reason": said} | tools.remedy(obj, said, final=False),
+        _IMPACT_CONFIDENCE if len(errors) > 1 else _ISOLATED_CONFIDENCE,
+        f"{kind} {name} failed to reconcile: {message}",
+        tuple(error.cited for error in errors[:3]),
+        {"reason": message} | tools.remedy(obj, message, final=False),
         frozenset({reference(obj)}),
     )
 
 
 @once
-def _failed(case: Case) -> dict[str, Object]:
-    """Custom resources with something to say, by reference, the last run alone of what runs again and again."""
-    found = ((ref, obj) for ref, obj in resources(case).items() if _said(case, obj) and not _followed(case, obj))
-    return dict(islice(((ref, obj) for ref, obj in found if not _superseded(case, obj)), _MOST))
+def _find_failed_resources(case: Case) -> dict[str, Object]:
+    """Return custom resources that report a problem, keyed by reference, excluding superseded runs and revisions."""
+    candidates = (
+        (ref, obj)
+        for ref, obj in resources(case).items()
+        if _collect_problems(case, obj) and not _has_later_run(case, obj)
+    )
+    return dict(
+        islice(((ref, obj) for ref, obj in candidates if not _is_superseded_revision(case, obj)), _MAX_RESOURCES)
+    )
 
 
-def _superseded(case: Case, obj: Object) -> bool:
-    """Whether it is a revision, and a later one is ready. Whoever still sends requests to it says so himself.
+def _is_superseded_revision(case: Case, obj: Object) -> bool:
+    """Return True for a Knative Revision if a later one is ready.
 
-    They are numbered: https://knative.dev/docs/serving/revisions/
+    A resource that still routes traffic to the old Revision reports its own failure. Revisions are numbered:
+    https://knative.dev/docs/serving/revisions/
     """
     name, _, number = fields.name(obj).rpartition("-")
     if fields.text(obj, "kind") != "Revision" or not number.isdecimal():
         return False
-    return int(number) < _newest_ready(case).get((fields.namespace(obj), name), 0)
+    return int(number) < _index_ready_revisions(case).get((fields.namespace(obj), name), 0)
 
 
 @once
-def _newest_ready(case: Case) -> dict[tuple[str, str], int]:
-    """By namespace and name, the highest number of a revision that is ready."""
-    found: dict[tuple[str, str], int] = {}
+def _index_ready_revisions(case: Case) -> dict[tuple[str, str], int]:
+    """Return the highest ready Revision number for each namespace and base name."""
+    newest: dict[tuple[str, str], int] = {}
     for obj in resources(case).values():
         name, _, number = fields.name(obj).rpartition("-")
         if fields.text(obj, "kind") == "Revision" and number.isdecimal() and _is_ready(obj):
             series = fields.namespace(obj), name
-            found[series] = max(found.get(series, 0), int(number))
-    return found
+            newest[series] = max(newest.get(series, 0), int(number))
+    return newest
 
 
 def _is_ready(obj: Object) -> bool:
@@ -109,204 +116,253 @@ def _is_ready(obj: Object) -> bool:
 
 
 @once
-def _said(case: Case, obj: Object) -> Sequence[tuple[Remark, Citation]]:
-    """What is wrong by its status and its controller's log, else by the warnings that that one goes on giving."""
-    found = [one for one in remarks(obj) if not one.undecided or case.now - (one.since or case.now) > _PATIENCE]
-    made = fields.created(obj)
+def _collect_problems(case: Case, obj: Object) -> Sequence[tuple[Remark, Citation]]:
+    """Return the resource's problems from its status and controller log, falling back to recent Warning events."""
+    problems = [
+        problem
+        for problem in remarks(obj)
+        if not problem.undecided or case.now - (problem.since or case.now) > _STUCK_AFTER
+    ]
+    created_at = fields.created(obj)
     stuck = [
-        one
-        for one in found
-        if one.works and (_alone(case) or ((since := one.since or made) and case.now - since > _PATIENCE))
+        problem
+        for problem in problems
+        if problem.works
+        and (
+            _is_resource_only_case(case) or ((since := problem.since or created_at) and case.now - since > _STUCK_AFTER)
+        )
     ]
     errors = logged_about(case, obj)
-    logged = [(Remark(innermost(one.error), "", "", None, False), one.cited) for one in errors]
-    warned = [
+    logged = [(Remark(innermost(problem.error), "", "", None, False), problem.cited) for problem in errors]
+    warnings = [
         (Remark(innermost(fields.text(e, "message")), fields.text(e, "reason"), "", None, False), citing.of_event(e))
         for e in [e for e in case.events(obj) if e.get("type") == "Warning"][:1]
     ]
-    if told := [one for one in found if not one.works] or stuck:
-        return [*logged, *echoed(case, obj, told), *((one, citing.of_object(obj, one.path)) for one in told), *warned]
-    if logged and any(one.lately for one in errors):
+    if failures := [problem for problem in problems if not problem.works] or stuck:
+        return [
+            *logged,
+            *echoed(case, obj, failures),
+            *((problem, citing.of_object(obj, problem.path)) for problem in failures),
+            *warnings,
+        ]
+    if logged and any(problem.lately for problem in errors):
         return logged
-    return [] if found else warned
+    return [] if problems else warnings
 
 
-def _alone(case: Case) -> bool:
-    """Whether somebody shows no trouble but that of resources such as this one: he asks about it."""
+def _is_resource_only_case(case: Case) -> bool:
+    """Return True if no pods were collected, or a paste has no unhealthy pods, so custom resources are the subject."""
     return not case.evidence.of(kinds.POD) or (case.evidence.pasted and not case.sick)
 
 
-def _top(case: Case, obj: Object, failed: dict[str, Object]) -> str:
-    above = owner(case, obj)
-    return reference(above) if above is not None and reference(above) in failed else reference(obj)
+def _find_failed_root(case: Case, obj: Object, failed: dict[str, Object]) -> str:
+    root = owner(case, obj)
+    return reference(root) if root is not None and reference(root) in failed else reference(obj)
 
 
-def _followed(case: Case, obj: Object) -> bool:
-    """Whether there is a later run of the same thing, which tells how it is: backups, analyses, pipelines."""
-    made, runs = fields.created(obj), _runs(case).get(_series(obj))
-    if made is None or runs is None or _series(obj)[2] == fields.name(obj):
+def _has_later_run(case: Case, obj: Object) -> bool:
+    """Return True if a later run of the same backup, analysis or pipeline supersedes this one."""
+    created_at, runs = fields.created(obj), _summarise_runs(case).get(_get_series_key(obj))
+    if created_at is None or runs is None or _get_series_key(obj)[2] == fields.name(obj):
         return False
-    # Such as take each other's place: one that only runs tells nothing of many that have failed.
-    return made < runs.ended or (made < runs.latest and not runs.fail)
+    # If most runs have failed, a later run that is still in progress does not indicate recovery.
+    return created_at < runs.latest_finished or (created_at < runs.latest and not runs.mostly_failed)
 
 
 @dataclass(frozen=True, slots=True)
-class _Runs:
-    """``latest``: when the last one began; ``ended``: the last one that is over. ``fail``: most have failed."""
+class _RunSummary:
+    """The creation times of a series' latest run and latest finished run, and whether most runs failed."""
 
     latest: datetime
-    ended: datetime
-    fail: bool
+    latest_finished: datetime
+    mostly_failed: bool
 
 
 @once
-def _runs(case: Case) -> dict[tuple[str, str, str], _Runs]:
-    """Of each series, in one go: there may be thousands of runs."""
-    found = {}
-    for series, alike in grouped(resources(case).values(), _series).items():
-        began = [(at, fields.text(one, "status", "phase")) for one in alike if (at := fields.created(one)) is not None]
-        ended = [at for at, phase in began if phase not in ("Running", "Pending")]
-        if began:
-            fail = sum(bool(remarks(one)) for one in alike) >= max(_MANY, len(alike) / 2)
-            found[series] = _Runs(max(began)[0], max(ended, default=_NEVER), fail)
-    return found
+def _summarise_runs(case: Case) -> dict[tuple[str, str, str], _RunSummary]:
+    """Summarise every series of runs in a single pass, because there may be thousands of runs."""
+    summaries = {}
+    for series, runs in grouped(resources(case).values(), _get_series_key).items():
+        starts = [(at, fields.text(run, "status", "phase")) for run in runs if (at := fields.created(run)) is not None]
+        finished = [at for at, phase in starts if phase not in ("Running", "Pending")]
+        if starts:
+            mostly_failed = sum(bool(remarks(run)) for run in runs) >= max(_MIN_FAILED_RUNS, len(runs) / 2)
+            summaries[series] = _RunSummary(max(starts)[0], max(finished, default=_NEVER), mostly_failed)
+    return summaries
 
 
 _NEVER = datetime.min.replace(tzinfo=UTC)
 
 
-def _series(obj: Object) -> tuple[str, str, str]:
-    """Kind, namespace and name, without what tells runs apart."""
+def _get_series_key(obj: Object) -> tuple[str, str, str]:
+    """Return the kind, namespace and name without the per-run suffix."""
     return fields.text(obj, "kind"), fields.namespace(obj), RUN.sub("", fields.name(obj))
 
 
-def _finding(case: Case, top: Object, objects: Sequence[Object], failed: dict[str, Object]) -> Finding:
-    told = [pair for obj in sorted(objects, key=lambda o: o is top) for pair in _said(case, obj)]
-    told.sort(key=lambda pair: (pair[0].summary, not pair[0].known))
-    said = _distinct([remark for remark, _ in told])
-    tied = ties(case, top)
-    # What tells only that something is not well may be an effect of the workloads that it made.
-    summary = all(remark.summary for remark in said) or fields.text(top, "kind") == kinds.API_SERVICE.kind
-    missing = _missing(case, reference(top), failed)
-    waits_for = [ref for ref in _needed(case, top) if ref != reference(top)]
-    every = " ".join(f"{remark.reason}: {remark.words}" for remark, _ in told)
-    whole = " ".join(remark.whole for remark, _ in told)
-    final = any(remark.final for remark, _ in told)
-    state = "has given up" if final else "is ready, but says" if _is_ready(top) else "is not ready"
-    confidence = _confidence(case, missing, [remark for remark, _ in told])
+def _build_finding(case: Case, root: Object, objects: Sequence[Object], failed: dict[str, Object]) -> Finding:
+    problems = [pair for obj in sorted(objects, key=lambda o: o is root) for pair in _collect_problems(case, obj)]
+    problems.sort(key=lambda pair: (pair[0].summary, not pair[0].known))
+    distinct = _deduplicate([remark for remark, _ in problems])
+    relations = ties(case, root)
+    # A generic "not ready" status may be caused by the workloads that the resource manages.
+    is_generic = all(remark.summary for remark in distinct) or fields.text(root, "kind") == kinds.API_SERVICE.kind
+    affected = _find_affected_resources(case, reference(root), failed)
+    waits_for = [ref for ref in _find_failed_dependencies(case, root) if ref != reference(root)]
+    combined_text = " ".join(f"{remark.reason}: {remark.words}" for remark, _ in problems)
+    full_text = " ".join(remark.whole for remark, _ in problems)
+    final = any(remark.final for remark, _ in problems)
+    state = "has stopped retrying" if final else "is ready, but reports" if _is_ready(root) else "is not ready"
+    confidence = _score_confidence(case, affected, [remark for remark, _ in problems])
     finding = of_object(
-        _cause(top),
-        top,
-        confidence=min(confidence, _ALONE)
-        if case.evidence.pasted and summary and _told_elsewhere(case)
+        _choose_cause(root),
+        root,
+        confidence=min(confidence, _ISOLATED_CONFIDENCE)
+        if case.evidence.pasted and is_generic and _has_specific_failure(case)
         else confidence,
-        summary=f"{fields.text(top, 'kind')} {fields.name(top)} {state}: "
-        + "; ".join(_told(remark) for remark in said[:_SHOWN]),
-        evidence=list(dict.fromkeys(cited for _, cited in told))[:6],
-        facts={"reason": said[0].words or said[0].reason}
-        | tools.remedy(top, every, final=final, whole=whole)
-        | _host(top),
+        summary=f"{fields.text(root, 'kind')} {fields.name(root)} {state}: "
+        + "; ".join(_format_problem(remark) for remark in distinct[:_MAX_SUMMARY_MESSAGES]),
+        evidence=list(dict.fromkeys(cited for _, cited in problems))[:6],
+        facts={"reason": distinct[0].words or distinct[0].reason}
+        | tools.remedy(root, combined_text, final=final, whole=full_text)
+        | _get_host_fact(root),
         about=(
-            *(workload for obj in missing for workload in ties(case, obj).workloads),
-            *(ref for ref in tied.named if ref.startswith(("Service/", "Ingress/"))),
-            *tied.claims,
-            *_wanted(case, top),
-            # Pods without a node wait for who adds nodes, and he for this.
-            *(responsible(case, AUTOSCALER) if brings_nodes(top) else ()),
+            *(workload for obj in affected for workload in ties(case, obj).workloads),
+            *(ref for ref in relations.named if ref.startswith(("Service/", "Ingress/"))),
+            *relations.claims,
+            *_find_missing_services(case, root),
+            # Pending pods depend on the node autoscaler, which depends on this resource.
+            *(responsible(case, AUTOSCALER) if brings_nodes(root) else ()),
         ),
     )
-    below = (*tied.makes, *(w for w in case.workloads if any(fields.name(pod) in every for pod in w.pods)))
-    unwell = (w.ref for w in (*keepers(case, top), *_asked(case, top)) if case.sick_of(w))
-    depends = frozenset((*waits_for, *(w.ref for w in below if summary), *unwell))
-    return replace(finding, depends_on=depends)
+    children = (
+        *relations.makes,
+        *(w for w in case.workloads if any(fields.name(pod) in combined_text for pod in w.pods)),
+    )
+    unhealthy = (w.ref for w in (*keepers(case, root), *_find_referenced_backends(case, root)) if case.sick_of(w))
+    dependencies = frozenset((*waits_for, *(w.ref for w in children if is_generic), *unhealthy))
+    return replace(finding, depends_on=dependencies)
 
 
 @once
-def _told_elsewhere(case: Case) -> bool:
-    """Whether one of those that failed says why: tables show of most only that they did."""
-    return any(not remark.summary for obj in _failed(case).values() for remark, _ in _said(case, obj))
+def _has_specific_failure(case: Case) -> bool:
+    """Return True if any failed resource reports a specific reason. kubectl tables usually show only the state."""
+    return any(
+        not remark.summary
+        for obj in _find_failed_resources(case).values()
+        for remark, _ in _collect_problems(case, obj)
+    )
 
 
-def _asked(case: Case, obj: Object) -> Iterator[Workload]:
-    """Whom it has its controller ask: by the addresses of Services in its spec."""
+def _find_referenced_backends(case: Case, obj: Object) -> Iterator[Workload]:
+    """Yield the workloads behind the Service addresses in the resource's spec."""
     for address in in_value(str(fields.mapping(obj, "spec"))):
-        behind = behind_service(case, case.service_at(address, fields.namespace(obj)))
-        if behind is not None:
-            yield behind
+        backend = behind_service(case, case.service_at(address, fields.namespace(obj)))
+        if backend is not None:
+            yield backend
 
 
-def _cause(obj: Object) -> Cause:
+def _choose_cause(obj: Object) -> Cause:
     if fields.text(obj, "kind") == "Certificate":
         return Cause.TLS_CERTIFICATE_INVALID
     return Cause.HPA_CANNOT_SCALE if fields.mapping(obj, "spec", "scaleTargetRef") else Cause.CUSTOM_RESOURCE_FAILED
 
 
-def _missing(case: Case, ref: str, failed: dict[str, Object]) -> list[Object]:
-    """Itself, and the failed custom resources that need it, directly or through others."""
-    found = {ref: failed[ref]}
-    for _ in range(_DEPTH):
-        more = {r: o for r, o in failed.items() if r not in found and _needed(case, o) & found.keys()}
-        if not more:
+def _find_affected_resources(case: Case, ref: str, failed: dict[str, Object]) -> list[Object]:
+    """Return the resource and the failed custom resources that depend on it, directly or transitively."""
+    affected = {ref: failed[ref]}
+    for _ in range(_MAX_DEPTH):
+        dependents = {
+            r: o
+            for r, o in failed.items()
+            if r not in affected and _find_failed_dependencies(case, o) & affected.keys()
+        }
+        if not dependents:
             break
-        found |= more
-    return list(found.values())
+        affected |= dependents
+    return list(affected.values())
 
 
 @once
-def _needed(case: Case, obj: Object) -> set[str]:
-    """The failed ones that its spec names, or what it says: ``required MachineConfigPool worker is not ready``."""
-    failed, said = _failed(case), " ".join(remark.words for remark, _ in _said(case, obj))
-    named = (ref for ref, other in failed.items() if f"{fields.text(other, 'kind')} {fields.name(other)} " in said)
-    return {*named, *(ties(case, obj).named & failed.keys())}
+def _find_failed_dependencies(case: Case, obj: Object) -> set[str]:
+    """Return references to the failed resources named in the object's spec or status messages.
+
+    Example message: ``required MachineConfigPool worker is not ready``.
+    """
+    failed, messages = (
+        _find_failed_resources(case),
+        " ".join(remark.words for remark, _ in _collect_problems(case, obj)),
+    )
+    mentioned = (
+        ref for ref, other in failed.items() if f"{fields.text(other, 'kind')} {fields.name(other)} " in messages
+    )
+    return {*mentioned, *(ties(case, obj).named & failed.keys())}
 
 
-def _told(remark: Remark) -> str:
-    known = remark.reason.lower() in remark.words.lower() or not remark.words
-    return remark.words or remark.reason if known else f"{remark.words} ({remark.reason})"
+def _format_problem(remark: Remark) -> str:
+    omit_suffix = remark.reason.lower() in remark.words.lower() or not remark.words
+    return remark.words or remark.reason if omit_suffix else f"{remark.words} ({remark.reason})"
 
 
-def _distinct(said: Sequence[Remark]) -> list[Remark]:
-    found: list[Remark] = []
-    for remark in said:
-        if not any(remark.words in other.words or other.words in remark.words for other in found):
-            found.append(remark)
-    return found or list(said[:1])
+def _deduplicate(problems: Sequence[Remark]) -> list[Remark]:
+    distinct: list[Remark] = []
+    for remark in problems:
+        if not any(remark.words in other.words or other.words in remark.words for other in distinct):
+            distinct.append(remark)
+    return distinct or list(problems[:1])
 
 
-def _host(obj: Object) -> dict[str, str]:
+def _get_host_fact(obj: Object) -> dict[str, str]:
     hosts = fields.words(obj, "spec", "dnsNames") if fields.text(obj, "kind") == "Certificate" else []
     return {"host": hosts[0]} if hosts else {}
 
 
-def _confidence(case: Case, missing: Sequence[Object], said: Sequence[Remark]) -> int:
-    above = (owner(case, obj) for obj in missing)
-    if any(obj is not None and naming(case, obj) is not None for obj in (*missing, *above)):
-        return _NAMED
-    if any(suffers(case, workload) for obj in missing for workload in ties(case, obj).workloads):
-        return _MISSED
-    if _alone(case):
-        return _MISSED
-    if any(_wanted(case, obj) for obj in missing):
-        return _MISSED
-    firm = [remark for remark in said if not remark.works or remark.known]
-    if firm and any(_waits(case, obj) for obj in missing):
-        return _MISSED
-    since = min((remark.since for remark in firm if remark.since is not None), default=case.now)
+def _score_confidence(case: Case, affected: Sequence[Object], problems: Sequence[Remark]) -> int:
+    owners = (owner(case, obj) for obj in affected)
+    if any(obj is not None and naming(case, obj) is not None for obj in (*affected, *owners)):
+        return _ALERTED_CONFIDENCE
+    if any(suffers(case, workload) for obj in affected for workload in ties(case, obj).workloads):
+        return _IMPACT_CONFIDENCE
+    if _is_resource_only_case(case):
+        return _IMPACT_CONFIDENCE
+    if any(_find_missing_services(case, obj) for obj in affected):
+        return _IMPACT_CONFIDENCE
+    definite = [remark for remark in problems if not remark.works or remark.known]
+    if definite and any(_are_pods_only_unready(case, obj) for obj in affected):
+        return _IMPACT_CONFIDENCE
+    since = min((remark.since for remark in definite if remark.since is not None), default=case.now)
     quiet = not case.alerts and not case.sick
-    return _ALONE if firm and quiet and case.now - since <= _RECENT else _HARMLESS
+    return (
+        _ISOLATED_CONFIDENCE if definite and quiet and case.now - since <= _MAX_FAILURE_AGE else _NO_IMPACT_CONFIDENCE
+    )
 
 
-def _wanted(case: Case, obj: Object) -> list[str]:
-    """Services that somebody asks for in vain, and that would have its name: operators call what they make so."""
-    place, begins = fields.namespace(obj), f"{fields.name(obj)}-"
-    asked = (one.address for said in case.complaints.values() for one in said if one.address.host.startswith(begins))
-    return sorted({f"Service/{place}/{at.host.partition('.')[0]}" for at in asked if not case.service_at(at, place)})
+def _find_missing_services(case: Case, obj: Object) -> list[str]:
+    """Return references to missing Services that clients fail to reach and that start with the resource's name.
+
+    Operators usually name Services after the custom resource.
+    """
+    namespace, prefix = fields.namespace(obj), f"{fields.name(obj)}-"
+    addresses = (
+        error.address
+        for errors in case.complaints.values()
+        for error in errors
+        if error.address.host.startswith(prefix)
+    )
+    return sorted(
+        {
+            f"Service/{namespace}/{address.host.partition('.')[0]}"
+            for address in addresses
+            if not case.service_at(address, namespace)
+        }
+    )
 
 
-def _waits(case: Case, obj: Object) -> bool:
-    """Whether pods that it controls itself run and are not ready, and say no more: it knows why."""
-    own = case.by_ref.get(reference(obj))
-    troubles = {
-        trouble.reason for pod in (case.sick_of(own) if own is not None else ()) for trouble in pods.troubles(pod)
+def _are_pods_only_unready(case: Case, obj: Object) -> bool:
+    """Return True if the only symptom of the resource's own pods is NotReady, which its status may explain."""
+    workload = case.by_ref.get(reference(obj))
+    reasons = {
+        problem.reason
+        for pod in (case.sick_of(workload) if workload is not None else ())
+        for problem in pods.troubles(pod)
     }
-    return troubles == {"NotReady"}
+    return reasons == {"NotReady"}

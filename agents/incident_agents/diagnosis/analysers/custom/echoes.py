@@ -1,4 +1,4 @@
-"""What the pods of a custom resource log of the very trouble that its status tells of: they often say why."""
+"""Pod log lines that match the error in a custom resource's status. They often include the root cause."""
 
 from __future__ import annotations
 
@@ -15,25 +15,27 @@ from incident_commander.evidence.logs.gist import gist
 from incident_commander.evidence.logs.transcript import LATELY
 from incident_commander.ports import Object
 
-_HEADLINE = 160
+_MAX_QUOTE_LENGTH = 160
 
 
 def echoed(case: Case, obj: Object, said: Sequence[Remark]) -> list[tuple[Remark, Citation]]:
-    """A line that is still logged, and has the same known meaning as one of the remarks; none or one."""
-    errors = [told.error for one in said if (told := told_by_product(one.whole or one.words)) is not None]
+    """Return at most one recent pod log line that matches the same known error as the resource's status."""
+    errors = [
+        known_error.error for entry in said if (known_error := told_by_product(entry.whole or entry.words)) is not None
+    ]
     for error in errors[:1]:
-        for listened in (case.listen(log) for pod in _pods(case, obj) for log in case.logs(pod)):
-            for one in reversed(list(listened.holding(tuple(error.phrases.texts)))):
-                if listened.recency(one.last) >= LATELY and (found := error.phrases.match(one.line)) is not None:
-                    words = gist(one.line, _HEADLINE, about=found.re)
-                    return [(Remark(words, "", "", None, False), citing.of_log(listened.log, one.line))]
+        for transcript in (case.listen(log) for pod in _iter_pods(case, obj) for log in case.logs(pod)):
+            for entry in reversed(list(transcript.holding(tuple(error.phrases.texts)))):
+                if transcript.recency(entry.last) >= LATELY and (match := error.phrases.match(entry.line)) is not None:
+                    excerpt = gist(entry.line, _MAX_QUOTE_LENGTH, about=match.re)
+                    return [(Remark(excerpt, "", "", None, False), citing.of_log(transcript.log, entry.line))]
     return []
 
 
-def _pods(case: Case, obj: Object) -> Iterator[Object]:
-    """Those that it made. Of a pod that only its log tells of, that is known by its name and a number alone."""
-    made, numbered = {w.ref for w in ties(case, obj).makes}, re.compile(rf"{re.escape(fields.name(obj))}-\d+")
+def _iter_pods(case: Case, obj: Object) -> Iterator[Object]:
+    """Yield the resource's pods. A pod known only from its log matches if it is named ``<resource>-<number>``."""
+    managed, numbered = {w.ref for w in ties(case, obj).makes}, re.compile(rf"{re.escape(fields.name(obj))}-\d+")
     for workload in case.workloads:
-        named = workload.kind == "Pod" and workload.namespace == fields.namespace(obj)
-        if workload.ref in made or (named and numbered.fullmatch(workload.name)):
+        is_local_pod = workload.kind == "Pod" and workload.namespace == fields.namespace(obj)
+        if workload.ref in managed or (is_local_pod and numbered.fullmatch(workload.name)):
             yield from workload.living

@@ -1,4 +1,4 @@
-"""Somebody paused what others wait for: a scaler, a release, a schedule."""
+"""Paused or suspended autoscalers, releases and schedules that other workloads depend on."""
 
 from __future__ import annotations
 
@@ -24,84 +24,89 @@ QUESTION = Question(
     causes={Cause.RECONCILIATION_PAUSED},
 )
 
-_FIELDS = ("suspend", "suspended", "paused", "pause")
-"""Of a spec: Flux, Velero, CloudNativePG and Flagger; Argo Rollouts, Cluster API."""
-_PAUSES = re.compile(r"paus|suspend|hibernat", re.IGNORECASE)
-"""In annotations: KEDA, Strimzi, Crossplane, Cluster API, CloudNativePG."""
-_RECONCILES = re.compile(r"reconcil", re.IGNORECASE)
+_PAUSE_FIELDS = ("suspend", "suspended", "paused", "pause")
+"""Spec fields used by Flux, Velero, CloudNativePG, Flagger, Argo Rollouts and Cluster API."""
+_PAUSE_ANNOTATION = re.compile(r"paus|suspend|hibernat", re.IGNORECASE)
+"""Annotation names used by KEDA, Strimzi, Crossplane, Cluster API and CloudNativePG."""
+_RECONCILE_ANNOTATION = re.compile(r"reconcil", re.IGNORECASE)
 _OFF = frozenset({"false", "off", "no", "disabled"})
 
 
 @dataclass(frozen=True, slots=True)
 class _Pause:
     path: str
-    """Of the field, or the annotation's name."""
-    said: str
+    """The field path or annotation key."""
+    description: str
     annotation: bool
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each pause that an alert, or somebody who is not well, can be put down to."""
+    """Yield a finding for each paused resource that could explain an alert or an unhealthy workload."""
     yield from missed(case)
     for obj in resources(case).values():
-        pause = _pause(obj)
+        pause = _detect_pause(obj)
         if pause is None:
             continue
-        tied = ties(case, obj)
-        idle = [w for w in tied.makes if not w.living and fields.integer(w.object, "spec", "replicas") == 0]
-        waiting = [w for w in tied.workloads if suffers(case, w)]
+        relations = ties(case, obj)
+        idle = [w for w in relations.makes if not w.living and fields.integer(w.object, "spec", "replicas") == 0]
+        affected = [w for w in relations.workloads if suffers(case, w)]
         alert = naming(case, obj)
-        # Who shows both, and no other trouble, asks why there are no pods.
-        shown = case.evidence.pasted and not case.sick
-        if alert is None and not waiting and not (idle and (case.alerts or shown)):
+        # A paste with a paused resource, its idle workload and no other failure is a question about missing pods.
+        is_quiet_paste = case.evidence.pasted and not case.sick
+        if alert is None and not affected and not (idle and (case.alerts or is_quiet_paste)):
             continue
         kind, name = fields.text(obj, "kind"), fields.name(obj)
-        keeps = f", which keeps {idle[0].ref} at zero replicas" if idle else ""
+        idle_note = f", which keeps {idle[0].ref} at zero replicas" if idle else ""
         yield of_object(
             Cause.RECONCILIATION_PAUSED,
             obj,
-            confidence=92 if alert is not None else 84 if idle and (case.alerts or waiting) else 70,
-            summary=f"{kind} {name} is paused ({pause.said}){_author(obj, pause)}{keeps}",
-            evidence=(_cited(obj, pause), *((citing.of_alert(alert),) if alert is not None else ())),
-            facts={"reason": pause.said, "remedy": f"If the pause is over, resume it: {_resumption(obj, pause)}"},
-            about=tied.workloads,
+            confidence=92 if alert is not None else 84 if idle and (case.alerts or affected) else 70,
+            summary=f"{kind} {name} is paused ({pause.description}){_describe_author(obj, pause)}{idle_note}",
+            evidence=(_cite_pause(obj, pause), *((citing.of_alert(alert),) if alert is not None else ())),
+            facts={
+                "reason": pause.description,
+                "remedy": f"If the pause is no longer needed, run: {_build_resume_command(obj, pause)}",
+            },
+            about=relations.workloads,
         )
 
 
-def _pause(obj: Object) -> _Pause | None:
-    for field in _FIELDS:
+def _detect_pause(obj: Object) -> _Pause | None:
+    for field in _PAUSE_FIELDS:
         if fields.flag(obj, "spec", field):
             return _Pause(f"spec.{field}", f"spec.{field}: true", False)
     for key, value in instructions(obj).items():
         name, off = key.rpartition("/")[2], value.lower() in _OFF
-        if (_PAUSES.search(name) and not off) or (_RECONCILES.search(name) and not _PAUSES.search(name) and off):
+        if (_PAUSE_ANNOTATION.search(name) and not off) or (
+            _RECONCILE_ANNOTATION.search(name) and not _PAUSE_ANNOTATION.search(name) and off
+        ):
             return _Pause(key, f"annotation {key}: {value}", True)
-    apart = fields.text(obj, "status", "sync", "status") == "OutOfSync"
+    out_of_sync = fields.text(obj, "status", "sync", "status") == "OutOfSync"
     syncing = fields.text(obj, "status", "operationState", "phase") == "Running"
-    if apart and not syncing and not fields.value(obj, "spec", "syncPolicy", "automated"):
-        return _Pause("status.sync.status", "out of sync, and synced by hand only", False)
+    if out_of_sync and not syncing and not fields.value(obj, "spec", "syncPolicy", "automated"):
+        return _Pause("status.sync.status", "out of sync, with automated sync disabled", False)
     return None
 
 
-def _cited(obj: Object, pause: _Pause) -> Citation:
+def _cite_pause(obj: Object, pause: _Pause) -> Citation:
     return citing.of_object(obj, "metadata.annotations" if pause.annotation else pause.path)
 
 
-def _resumption(obj: Object, pause: _Pause) -> str:
-    kind, name, place = fields.text(obj, "kind").lower(), fields.name(obj), fields.namespace(obj)
-    where = f" -n {place}" if place else ""
+def _build_resume_command(obj: Object, pause: _Pause) -> str:
+    kind, name, namespace = fields.text(obj, "kind").lower(), fields.name(obj), fields.namespace(obj)
+    namespace_flag = f" -n {namespace}" if namespace else ""
     if pause.annotation:
-        return f"kubectl annotate {kind} {name}{where} {pause.path}-"
+        return f"kubectl annotate {kind} {name}{namespace_flag} {pause.path}-"
     patch = json.dumps({"spec": {pause.path.removeprefix("spec."): False}})
-    return tools.resumption(obj) or f"kubectl patch {kind} {name}{where} --type=merge -p '{patch}'"
+    return tools.resumption(obj) or f"kubectl patch {kind} {name}{namespace_flag} --type=merge -p '{patch}'"
 
 
-def _author(obj: Object, pause: _Pause) -> str:
-    """Who wrote it and when, where ``managedFields`` say it."""
+def _describe_author(obj: Object, pause: _Pause) -> str:
+    """Return a summary suffix with the field manager that set the pause and the time, or "" if not recorded."""
     path = ("f:metadata", "f:annotations") if pause.annotation else ("f:spec",)
-    own = f"f:{pause.path.removeprefix('spec.')}"
+    field_key = f"f:{pause.path.removeprefix('spec.')}"
     for entry in fields.items(obj, "metadata", "managedFields"):
-        if own in fields.mapping(entry, "fieldsV1", *path):
-            when = fields.text(entry, "time")
-            return f" by {tool(fields.text(entry, 'manager'))}" + (f" since {when}" if when else "")
+        if field_key in fields.mapping(entry, "fieldsV1", *path):
+            timestamp = fields.text(entry, "time")
+            return f" by {tool(fields.text(entry, 'manager'))}" + (f" since {timestamp}" if timestamp else "")
     return ""

@@ -1,6 +1,6 @@
-"""Why a controller cannot do what a resource asks for, by the controller's own log: statuses often keep that back.
+"""Reconcile errors parsed from controller logs, which often have detail that the resource's status omits.
 
-Nearly all controllers log the error beside the resource:
+Nearly all controllers log the error together with the resource:
 
 - controller-runtime: ``"msg":"Reconciler error","controllerKind":"ExternalSecret","namespace":..,"name":..,"error":..``
   (https://github.com/kubernetes-sigs/controller-runtime/blob/main/pkg/internal/controller/controller.go)
@@ -29,30 +29,30 @@ from incident_commander.evidence.logs.transcript import LATELY
 from incident_commander.evidence.structured import record_of
 from incident_commander.ports import Object
 
-_TOLD = ("reconcil", "controller", "re-queu", "requeu", "sync", "error=", "err=", '"error"')
-"""One of them stands in each such line, in lower case."""
-_ERRORS = ("err=", "error=", 'error"')
-"""Under which the error itself stands."""
-_PASSING = re.compile(
+_KEYWORDS = ("reconcil", "controller", "re-queu", "requeu", "sync", "error=", "err=", '"error"')
+"""Lower-case keywords, one of which appears in every reconcile error line."""
+_ERROR_KEYS = ("err=", "error=", 'error"')
+"""Log keys that hold the error text."""
+_TRANSIENT = re.compile(
     r"the object has been modified|please apply your changes to the latest version|context canceled|"
     r"optimistic lock|StorageError: invalid object",
     re.IGNORECASE,
 )
-"""What the next attempt mends."""
+"""Errors that a retry resolves."""
 _PAIR = re.compile(r'(?<!\S)"?([A-Za-z][\w.]{0,60})"?=("(?:[^"\\]|\\.)*"|[^\s"]+)')
-_ENTRANCES = ("ingress", "service", "httproute", "gateway")
-"""Under which controllers of entrances name them, as ``ingress="shop/web"``."""
-_QUOTED = re.compile(r'^[^"]{0,120}:\d+\] "(?P<said>[^"]{1,200})"')
-"""The message of klog, which stands behind the place in the source."""
-_EVERYBODYS = re.compile(r"reconcil|re-?queu|unhandled|sync|^(an )?error\b|^failed$", re.IGNORECASE)
-_KEYS = ("key", "request", "item", "resource")
-"""Under which a resource stands as ``namespace/name``; or under its kind, as ``backup=velero/nightly``."""
-_MOST = 2
+_INGRESS_KEYS = ("ingress", "service", "httproute", "gateway")
+"""Log keys that ingress and gateway controllers use for a resource, as in ``ingress="shop/web"``."""
+_KLOG_MESSAGE = re.compile(r'^[^"]{0,120}:\d+\] "(?P<message>[^"]{1,200})"')
+"""The klog message, which follows the source location."""
+_GENERIC_MESSAGE = re.compile(r"reconcil|re-?queu|unhandled|sync|^(an )?error\b|^failed$", re.IGNORECASE)
+_RESOURCE_KEYS = ("key", "request", "item", "resource")
+"""Generic log keys for ``namespace/name``. The key may also be the kind, as in ``backup=velero/nightly``."""
+_MAX_ERRORS = 2
 
 
 @dataclass(frozen=True, slots=True)
 class ReconcileError:
-    """``kind`` in lower case; empty where the line does not say it."""
+    """An error logged for one resource. ``kind`` is lower case, or empty if the line omits it."""
 
     kind: str
     namespace: str
@@ -61,99 +61,101 @@ class ReconcileError:
     log: Log
     line: str
     lately: bool
-    """Whether it is still said; of what has run once it stays the reason."""
+    """Whether the error was logged recently. For one-off runs, older errors also remain relevant."""
 
     @property
     def cited(self) -> Citation:
-        """Made for the few that are told: looking for secrets in a long line takes milliseconds."""
+        """The citation, built on demand because redacting a long line takes milliseconds."""
         return citing.of_log(self.log, self.line)
 
 
 def logged_about(case: Case, obj: Object) -> list[ReconcileError]:
-    """What is said of a resource, the latest first."""
-    kind, place = fields.text(obj, "kind").lower(), fields.namespace(obj)
-    own = _logged(case).get((place, fields.name(obj)), [])
-    return [one for one in own if one.kind in (kind, "")][:_MOST]
+    """Return the latest reconcile errors for the resource, newest first."""
+    kind, namespace = fields.text(obj, "kind").lower(), fields.namespace(obj)
+    errors = _index_errors(case).get((namespace, fields.name(obj)), [])
+    return [error for error in errors if error.kind in (kind, "")][:_MAX_ERRORS]
 
 
 def unseen(case: Case) -> dict[tuple[str, str, str], list[ReconcileError]]:
-    """What is said of resources of known tools that were not read, by kind, namespace and name."""
-    found: dict[tuple[str, str, str], list[ReconcileError]] = {}
-    for (place, name), errors in _logged(case).items():
-        for one in errors:
-            kind = _tools().get(one.kind, "")
-            if kind and (one.lately or RUN.search(name)) and f"{kind}/{place}/{name}" not in resources(case):
-                found.setdefault((kind, place, name), []).append(one)
-    return found
+    """Return reconcile errors for uncollected resources of known tools, keyed by kind, namespace and name."""
+    by_resource: dict[tuple[str, str, str], list[ReconcileError]] = {}
+    for (namespace, name), errors in _index_errors(case).items():
+        for error in errors:
+            kind = _index_tool_kinds().get(error.kind, "")
+            if kind and (error.lately or RUN.search(name)) and f"{kind}/{namespace}/{name}" not in resources(case):
+                by_resource.setdefault((kind, namespace, name), []).append(error)
+    return by_resource
 
 
 @cache
-def _tools() -> Mapping[str, str]:
-    """Kinds of known tools, by the same in lower case."""
-    named = (kind.partition(".")[0] for kind, entry in tools.known().items() if "group" in entry or "." in kind)
-    return {kind.lower(): kind for kind in named if kinds.kind_named(kind) is None}
+def _index_tool_kinds() -> Mapping[str, str]:
+    """Return the custom resource kinds in ``tools.toml``, keyed by their lower-case form."""
+    names = (kind.partition(".")[0] for kind, entry in tools.known().items() if "group" in entry or "." in kind)
+    return {kind.lower(): kind for kind in names if kinds.kind_named(kind) is None}
 
 
 @once
-def _logged(case: Case) -> dict[tuple[str, str], list[ReconcileError]]:
-    """By namespace and name."""
-    found: dict[tuple[str, str], list[ReconcileError]] = {}
-    served = frozenset(ref.partition("/")[0].lower() for ref in resources(case))
-    for listened in (case.listen(log) for log in case.evidence.logs if not log.previous):
-        for remark in reversed(list(listened.holding(_TOLD))):
-            if not any(key in remark.low for key in _ERRORS) or level_in(remark.line) < Level.ERROR:
+def _index_errors(case: Case) -> dict[tuple[str, str], list[ReconcileError]]:
+    """Return the reconcile errors in all current logs, keyed by resource namespace and name."""
+    errors: dict[tuple[str, str], list[ReconcileError]] = {}
+    custom_kinds = frozenset(ref.partition("/")[0].lower() for ref in resources(case))
+    for transcript in (case.listen(log) for log in case.evidence.logs if not log.previous):
+        for entry in reversed(list(transcript.holding(_KEYWORDS))):
+            if not any(key in entry.low for key in _ERROR_KEYS) or level_in(entry.line) < Level.ERROR:
                 continue
-            if _PASSING.search(remark.line):
+            if _TRANSIENT.search(entry.line):
                 continue
-            lately = listened.recency(remark.last) >= LATELY
-            for one in _read(listened.log, remark.line, lately, served):
-                found.setdefault((one.namespace, one.name), []).append(one)
-    return found
+            is_recent = transcript.recency(entry.last) >= LATELY
+            for error in _parse_error(transcript.log, entry.line, is_recent, custom_kinds):
+                errors.setdefault((error.namespace, error.name), []).append(error)
+    return errors
 
 
 def subject(line: str) -> Object | None:
-    """What a controller works at when it says that, where the line names it with its kind."""
-    record = _fields(line)
-    kind, place, name = _subject(record, ("pod",))
-    if not kind and (found := _WORKER.search(line)) is not None:
-        kind = found["kind"] or found["of"]
-    known = next((one for one in kinds.ALL if one.kind.lower() == kind.lower()), None)
-    if not name or (known is None and kind.lower() not in _tools()):
+    """Return a minimal object for the resource in a controller's log line, or None if its kind or name is unknown."""
+    record = _parse_fields(line)
+    kind, namespace, name = _identify_resource(record, ("pod",))
+    if not kind and (match := _CONTROLLER_NAME.search(line)) is not None:
+        kind = match["kind"] or match["of"]
+    builtin = next((candidate for candidate in kinds.ALL if candidate.kind.lower() == kind.lower()), None)
+    if not name or (builtin is None and kind.lower() not in _index_tool_kinds()):
         return None
-    typed = known.body() if known is not None else tools.typed(_tools()[kind.lower()])
-    return {**typed, "metadata": {"name": name, "namespace": place}}
+    type_meta = builtin.body() if builtin is not None else tools.typed(_index_tool_kinds()[kind.lower()])
+    return {**type_meta, "metadata": {"name": name, "namespace": namespace}}
 
 
-_WORKER = re.compile(r'"controller": ?"(?P<kind>\w+)[".]|\bcert-manager/(?P<of>\w+?)s\b')
-"""Who works at one kind has its name: controller-runtime, and cert-manager (pkg/controller, ``ControllerName``)."""
+_CONTROLLER_NAME = re.compile(r'"controller": ?"(?P<kind>\w+)[".]|\bcert-manager/(?P<of>\w+?)s\b')
+"""Controllers are named after their kind in controller-runtime and cert-manager (``ControllerName``)."""
 
 
-def _fields(line: str) -> dict[str, Any]:
+def _parse_fields(line: str) -> dict[str, Any]:
     return record_of(line) or {
         key: value.removeprefix('"').removesuffix('"').replace('\\"', '"') for key, value in _PAIR.findall(line)
     }
 
 
-def _read(log: Log, line: str, lately: bool, served: Collection[str]) -> Iterator[ReconcileError]:
-    """``served``: kinds of custom resources that there are, in lower case."""
-    record = _fields(line)
+def _parse_error(log: Log, line: str, is_recent: bool, custom_kinds: Collection[str]) -> Iterator[ReconcileError]:
+    """Yield the reconcile error in the line, if any. ``custom_kinds`` lists the collected kinds in lower case."""
+    record = _parse_fields(line)
     error = next((text for key in ("error", "err") if (text := fields.text(record, key))), "")
     if not error:
         return
-    kind, place, name = _subject(record, served)
+    kind, namespace, name = _identify_resource(record, custom_kinds)
     if name:
-        yield ReconcileError(kind.lower(), place, name, _attempt(line, record) + error, log, line, lately)
+        yield ReconcileError(
+            kind.lower(), namespace, name, _get_message_prefix(line, record) + error, log, line, is_recent
+        )
 
 
-def _attempt(line: str, record: dict[str, Any]) -> str:
-    """What failed, as its own log says it before the error; empty where that is the same for all."""
-    quoted = _QUOTED.search(line)
-    said = quoted["said"] if quoted is not None else fields.text(record, "msg")
-    return f"{said}: " if said and not _EVERYBODYS.search(said) else ""
+def _get_message_prefix(line: str, record: dict[str, Any]) -> str:
+    """Return the log message as a prefix for the error, or "" if it is generic, such as "Reconciler error"."""
+    quoted = _KLOG_MESSAGE.search(line)
+    message = quoted["message"] if quoted is not None else fields.text(record, "msg")
+    return f"{message}: " if message and not _GENERIC_MESSAGE.search(message) else ""
 
 
-def _subject(record: dict[str, Any], served: Collection[str]) -> tuple[str, str, str]:
-    """Kind, namespace and name."""
+def _identify_resource(record: dict[str, Any], custom_kinds: Collection[str]) -> tuple[str, str, str]:
+    """Return the kind, namespace and name of the resource in a log record. Unknown parts are empty."""
     kind = next((text for key in ("controllerKind", "resource_kind", "kind") if (text := fields.text(record, key))), "")
     for key, value in record.items():
         if isinstance(value, dict) and fields.text(value, "name") and (key in (kind, "object") or key[:1].isupper()):
@@ -164,20 +166,20 @@ def _subject(record: dict[str, Any], served: Collection[str]) -> tuple[str, str,
             )
     for key, value in record.items():
         if (
-            (key in _tools() or key in _ENTRANCES or key.lower() in served)
+            (key in _index_tool_kinds() or key in _INGRESS_KEYS or key.lower() in custom_kinds)
             and isinstance(value, str)
             and value.count("/") == 1
         ):
-            place, _, name = value.partition("/")
-            return key, place, name
+            namespace, _, name = value.partition("/")
+            return key, namespace, name
     for prefix in ("resource_", ""):
         if name := fields.text(record, f"{prefix}name"):
             return kind, fields.text(record, f"{prefix}namespace"), name
     for key, value in record.items():
         if key.endswith(".Name") and isinstance(value, str):  # KEDA: scaledObject.Namespace, scaledObject.Name
             return key.removesuffix(".Name"), fields.text(record, f"{key.removesuffix('Name')}Namespace"), value
-    for key in _KEYS:
-        place, slash, name = fields.text(record, key).rpartition("/")
-        if slash and name and "/" not in place:
-            return kind, place, name
+    for key in _RESOURCE_KEYS:
+        namespace, slash, name = fields.text(record, key).rpartition("/")
+        if slash and name and "/" not in namespace:
+            return kind, namespace, name
     return "", "", ""

@@ -1,8 +1,8 @@
-"""What a custom resource says in its status that is wrong, whatever its kind. Pure.
+"""Pure functions that extract problems from the status of any custom resource.
 
-By the conventions of the API (sig-architecture/api-conventions.md, "Typical status properties") and of kstatus
-(cli-utils/pkg/kstatus): most conditions are true when all is well, ``Stalled`` and its like when it is not, and what
-was observed of an older generation says nothing about this one. Beside conditions, many write a phase or a state.
+They follow the API conventions (sig-architecture/api-conventions.md, "Typical status properties") and kstatus
+(cli-utils/pkg/kstatus): most conditions are True when healthy, some such as ``Stalled`` are True on failure, and a
+status observed for an older generation is ignored. Many resources also report a phase or state.
 """
 
 from __future__ import annotations
@@ -17,197 +17,210 @@ from incident_commander.evidence import fields
 from incident_commander.evidence.lines import clean_line
 from incident_commander.ports import Object
 
-_GOOD = re.compile(
+_POSITIVE_CONDITION = re.compile(
     r"\w*(Ready|Available|Healthy|Synced|Succeeded|Success|Valid|Accepted|Programmed|Reconciled|Established|Installed|"
     r"Registered|Launched|Initialized|Provisioned|Scheduled|Resolved\w*)"
 )
-"""Types that are true when all is well, and whose being false says that it is not."""
-_BAD = re.compile(
+"""Condition types that are True when healthy and False on failure."""
+_NEGATIVE_CONDITION = re.compile(
     r"(Not|Un)Ready|\w*(Fail(ed|ure)|Errors?|Degraded|Stalled|Unhealthy|Unavailable|Unreachable|Blocked|Conflict(ed)?|"
     r"Exceeded|Invalid|Expired|Stuck|Fallback)"
 )
-"""Types that are true when something is wrong."""
-_FAILS = re.compile(
+"""Condition types that are True on failure."""
+_FAILURE = re.compile(
     r"fail|(?<![a-z])err(?![a-z])|error|invalid|wrong|denied|refus|reject|exceed|exhaust|expired|unauthori|forbidden|"
     r"not ?found|unable|cannot|does ?not ?exist|abort|time[d ]*out|deadline|unreachable|unavailable|unhealthy|degraded|"
     r"not enough|insufficient|unrecoverable|fault|missing|conflict|stalled|^red$",
     re.IGNORECASE,
 )
-_WARNS = re.compile(r"(?<![a-z])warn(ing)?$", re.IGNORECASE)
-"""Of a state that somebody need not suffer from, as Ceph's ``HEALTH_WARN``."""
-_TRIED = re.compile(r"fail|error|invalid|denied", re.IGNORECASE)
-"""In reasons: it has been worked on, in vain."""
-_WORKS = re.compile(
+_WARNING = re.compile(r"(?<![a-z])warn(ing)?$", re.IGNORECASE)
+"""A warning state that may have no impact, such as Ceph's ``HEALTH_WARN``."""
+_FAILED_ATTEMPT = re.compile(r"fail|error|invalid|denied", re.IGNORECASE)
+"""A reason that indicates a failed attempt."""
+_IN_PROGRESS = re.compile(
     r"(\w+ )?(progress|in ?progress|reconcil(ing|iation in)|creat(e|ing)\b|provisioning|pending|waiting|"
     r"initiali[sz]ing|starting|installing|updating|upgrading|scaling|rolling|deploying|issuing|setting up|running|"
     r"paused|unknown)",
     re.IGNORECASE,
 )
-"""How reasons and messages begin of what is being worked on."""
+"""The start of a reason or message that indicates work in progress."""
 _PAUSED = re.compile(r"paus|suspend", re.IGNORECASE)
-_GIVEN_UP = re.compile(
+_TERMINAL = re.compile(
     r"stalled|retries ?exceeded|exhausted|terminal|abort|unrecoverable|give up|given up", re.IGNORECASE
 )
-_STATE = re.compile(r"\w*(phase|state|status|health|robustness)", re.IGNORECASE)
-_WORDS = re.compile(r"\w*(message|reason|error|errors)", re.IGNORECASE)
-_PARTS = 60
-"""Conditions, and parts of a status, that are looked at."""
-_NO_PARTS = re.compile(r"history|previous|^last|^(?:conditions|listeners|parents)$", re.IGNORECASE)
-"""What is over; and what ``routing.gateway_api`` tells."""
+_STATE_KEY = re.compile(r"\w*(phase|state|status|health|robustness)", re.IGNORECASE)
+_MESSAGE_KEY = re.compile(r"\w*(message|reason|error|errors)", re.IGNORECASE)
+_MAX_PARTS = 60
+"""The maximum number of conditions or status sections to inspect."""
+_SKIPPED_KEYS = re.compile(r"history|previous|^last|^(?:conditions|listeners|parents)$", re.IGNORECASE)
+"""Status keys that hold history or that ``routing.gateway_api`` handles."""
 _COLON = re.compile(r':\s+(?=(?:[^"]*"[^"]*")*[^"]*$)')
-"""Outside of quotation marks."""
+"""A colon outside quotation marks."""
 _WRAPPER = re.compile(
     r"(failed|unable|cannot|could not|error|errors?) (to|in|while|when|for|from|getting|creating)\b|^error( message)?$|"
     r"has failed|will be retried|^(\w+ ){0,3}(failed|error)$|is in \W?\w*err\w*\W? state|denied the request",
     re.IGNORECASE,
 )
-_SUMMARY = re.compile(
+_GENERIC_MESSAGE = re.compile(
     r"(is|are|has|have|does|do)? ?n[o']t (been |have any |yet )?(be(en)? )?(ready|healthy|available|complete)|"
     r"not have minimum availability|\d+/\d+ \w+ (are )?ready|no endpoints available|"
     r"deadline exceeded|time[d ]*out|unavailable|degraded|unhealthy|unready|incomplete status|back-off restarting|"
     r"is in \W?\w+\W? state\b",
     re.IGNORECASE,
 )
-"""What says that something else is not well, and not why."""
+"""A message that reports a failure without giving its cause."""
 _ADDRESS = re.compile(r"(?:\d{1,3}\.){3}\d{1,3}:\d{1,5}\b")
 
 
 @dataclass(frozen=True, slots=True)
 class Remark:
-    """One thing that is wrong. ``path``: where it stands."""
+    """A problem reported by a custom resource. ``path`` is the status field that contains it."""
 
     words: str
     reason: str
     path: str
     since: datetime | None
     works: bool
-    """It is being worked on: so far no trouble."""
+    """The operation is in progress and has not failed yet."""
     whole: str = ""
-    """The message as it stands there: what each layer puts before the reason may tell whose words they are."""
+    """The full message. Its error-wrapping prefixes may identify the product that raised the error."""
     undecided: bool = False
-    """It does not know yet whether it is ready, in words of no known meaning: only time makes that a trouble."""
+    """Ready is Unknown with an unrecognised message. This is a problem only if it persists."""
 
     @property
     def summary(self) -> bool:
-        """Whether it tells only that something is not well, and not even who did not answer."""
+        """Whether the message is generic, giving neither a cause nor a failing address."""
         if not self.words or (self.words == self.reason and " " not in self.words):
             return True
-        return _SUMMARY.search(self.words) is not None and not _ADDRESS.search(self.words)
+        return _GENERIC_MESSAGE.search(self.words) is not None and not _ADDRESS.search(self.words)
 
     @property
     def final(self) -> bool:
-        """Whether the controller has given up."""
-        return _GIVEN_UP.search(f"{self.reason} {self.words}") is not None
+        """Whether the controller has stopped retrying."""
+        return _TERMINAL.search(f"{self.reason} {self.words}") is not None
 
     @property
     def known(self) -> bool:
-        """Whether a product says it in words whose meaning is known: then it does not pass by itself."""
+        """Whether the message matches a known error, and so is not expected to clear by itself."""
         return bool(advice_about(self.whole or self.words))
 
 
 def remarks(obj: Object) -> list[Remark]:
-    """What is wrong, the most telling first; what is only being worked on comes last."""
+    """Return the problems in the resource's status, most specific first and in-progress operations last."""
     status = fields.mapping(obj, "status")
     generation = fields.integer(obj, "metadata", "generation")
-    if fields.text(obj, "metadata", "deletionTimestamp") or _stale(status, generation):
+    if fields.text(obj, "metadata", "deletionTimestamp") or _is_stale(status, generation):
         return []
-    found = [*_of_states(status), *_of_conditions(status, "status", generation)]
-    found = found or [one for path, part in _parts(status) for one in _of_conditions(part, path, generation)]
+    problems = [*_parse_states(status), *_parse_conditions(status, "status", generation)]
+    problems = problems or [
+        problem for path, part in _iter_status_items(status) for problem in _parse_conditions(part, path, generation)
+    ]
     state = next((text for key in ("phase", "state") if (text := fields.text(status, key))), "")
     if _PAUSED.match(state):
-        found = [one for one in found if not one.summary]
-    elif _WORKS.match(state):
-        found = [replace(one, works=one.works or one.summary) for one in found]
-    return sorted(found, key=lambda one: (one.works, one.summary, one.words == one.reason))
+        problems = [problem for problem in problems if not problem.summary]
+    elif _IN_PROGRESS.match(state):
+        problems = [replace(problem, works=problem.works or problem.summary) for problem in problems]
+    return sorted(problems, key=lambda problem: (problem.works, problem.summary, problem.words == problem.reason))
 
 
 def innermost(message: str) -> str:
-    """Without what each layer has put before it, as long as some words remain: ``failed to X: error in Y: why``."""
-    parts = _joined(_COLON.split(clean_line(message)))
+    """Strip error-wrapping prefixes such as ``failed to X: error in Y:``, while more than three words remain."""
+    parts = _rejoin_brackets(_COLON.split(clean_line(message)))
     while len(parts) > 1 and _WRAPPER.search(parts[0]) and len(re.findall(r"[A-Za-z]{2,}", ": ".join(parts[1:]))) > 3:
         parts.pop(0)
     return ": ".join(parts).strip(" .")
 
 
-def _joined(parts: list[str]) -> list[str]:
-    """What stands in brackets belongs to the words before them: ``no subnet (0 match: [role/elb])``."""
-    found: list[str] = []
+def _rejoin_brackets(parts: list[str]) -> list[str]:
+    """Rejoin parts that were split inside brackets, as in ``no subnet (0 match: [role/elb])``."""
+    joined: list[str] = []
     for part in parts:
-        if found and any(found[-1].count(left) > found[-1].count(right) for left, right in ("()", "[]", "{}")):
-            found[-1] = f"{found[-1]}: {part}"
+        if joined and any(joined[-1].count(left) > joined[-1].count(right) for left, right in ("()", "[]", "{}")):
+            joined[-1] = f"{joined[-1]}: {part}"
         else:
-            found.append(part)
-    return found
+            joined.append(part)
+    return joined
 
 
-def _stale(of: Object, generation: int | None) -> bool:
-    seen = fields.integer(of, "observedGeneration")
-    return seen is not None and generation is not None and seen < generation
+def _is_stale(status: Object, generation: int | None) -> bool:
+    observed = fields.integer(status, "observedGeneration")
+    return observed is not None and generation is not None and observed < generation
 
 
-def _parts(status: Object) -> Iterator[tuple[str, Object]]:
-    """What may have conditions of its own, where the whole says nothing: the ancestors of a policy, members, shards."""
-    for key in list(status)[:_PARTS]:
-        if not _NO_PARTS.search(key):
-            yield from ((f"status.{key}[{n}]", part) for n, part in enumerate(fields.items(status, key)[:_PARTS]))
+def _iter_status_items(status: Object) -> Iterator[tuple[str, Object]]:
+    """Yield the path and value of status list items that may have conditions, such as ancestors, members or shards."""
+    for key in list(status)[:_MAX_PARTS]:
+        if not _SKIPPED_KEYS.search(key):
+            yield from ((f"status.{key}[{n}]", part) for n, part in enumerate(fields.items(status, key)[:_MAX_PARTS]))
 
 
-def _of_conditions(status: Object, at: str, generation: int | None) -> Iterator[Remark]:
-    for n, one in enumerate(fields.items(status, "conditions")[:_PARTS]):
-        type_, reason, message = (fields.text(one, key) for key in ("type", "reason", "message"))
-        # Contour lists them one below the other.
-        message = "; ".join(fields.text(error, "message") for error in fields.items(one, "errors")) or message
-        # Without a status (Argo CD), a condition is there only while it holds. Severity: Cluster API, Knative, Azure.
-        holds = fields.text(one, "status").lower() or "true"
-        if _stale(one, generation) or fields.text(one, "severity") == "Info":
+def _parse_conditions(status: Object, base_path: str, generation: int | None) -> Iterator[Remark]:
+    for n, condition in enumerate(fields.items(status, "conditions")[:_MAX_PARTS]):
+        type_, reason, message = (fields.text(condition, key) for key in ("type", "reason", "message"))
+        # Contour nests a list of errors in the condition.
+        message = "; ".join(fields.text(error, "message") for error in fields.items(condition, "errors")) or message
+        # Argo CD conditions have no status and exist only while true. Cluster API, Knative and Azure set a severity.
+        value = fields.text(condition, "status").lower() or "true"
+        if _is_stale(condition, generation) or fields.text(condition, "severity") == "Info":
             continue
-        fails = _FAILS.search(f"{reason} {message}") is not None
-        if _BAD.fullmatch(type_):
-            wrong = holds == "true"
-        elif _GOOD.fullmatch(type_):
-            wrong = holds == "false" or (holds == "unknown" and fails)
+        mentions_failure = _FAILURE.search(f"{reason} {message}") is not None
+        if _NEGATIVE_CONDITION.fullmatch(type_):
+            is_problem = value == "true"
+        elif _POSITIVE_CONDITION.fullmatch(type_):
+            is_problem = value == "false" or (value == "unknown" and mentions_failure)
         else:
-            wrong = holds == "false" and _FAILS.search(reason) is not None
-        since, path = fields.moment(one, "lastTransitionTime"), f"{at}.conditions[{n}].message"
-        if wrong:
-            works = not _BAD.fullmatch(type_) and (
-                _WORKS.match(reason) is not None or (_WORKS.match(message) is not None and not _TRIED.search(reason))
+            is_problem = value == "false" and _FAILURE.search(reason) is not None
+        since, path = fields.moment(condition, "lastTransitionTime"), f"{base_path}.conditions[{n}].message"
+        if is_problem:
+            in_progress = not _NEGATIVE_CONDITION.fullmatch(type_) and (
+                _IN_PROGRESS.match(reason) is not None
+                or (_IN_PROGRESS.match(message) is not None and not _FAILED_ATTEMPT.search(reason))
             )
-            yield Remark(innermost(message), reason or type_, path, since, works, clean_line(message))
-        elif (type_, holds) == ("Ready", "unknown") and reason:
-            known = bool(advice_about(f"{reason}: {message}"))
-            if known or since is not None:
-                yield Remark(innermost(message), reason, path, since, True, clean_line(message), not known)
+            yield Remark(innermost(message), reason or type_, path, since, in_progress, clean_line(message))
+        elif (type_, value) == ("Ready", "unknown") and reason:
+            is_known_error = bool(advice_about(f"{reason}: {message}"))
+            if is_known_error or since is not None:
+                yield Remark(innermost(message), reason, path, since, True, clean_line(message), not is_known_error)
 
 
-def _of_states(status: Object) -> Iterator[Remark]:
-    """``phase: Failed`` of the status or of a part of it, with the words that stand beside it."""
+def _parse_states(status: Object) -> Iterator[Remark]:
+    """Yield problems from state fields such as ``phase: Failed``, with the message from their sibling fields."""
     parts = [("status", status), *((f"status.{k}", v) for k, v in status.items() if isinstance(v, dict))]
-    for path, part in parts[:_PARTS]:
+    for path, part in parts[:_MAX_PARTS]:
         for key, value in part.items():
-            if not isinstance(value, str) or not _STATE.fullmatch(key):
+            if not isinstance(value, str) or not _STATE_KEY.fullmatch(key):
                 continue
-            warns = _WARNS.search(value[:200]) is not None
-            works = warns or _WORKS.match(value) is not None
-            if not works and not _FAILS.search(value[:200]):
+            is_warning = _WARNING.search(value[:200]) is not None
+            in_progress = is_warning or _IN_PROGRESS.match(value) is not None
+            if not in_progress and not _FAILURE.search(value[:200]):
                 continue
-            beside = [fields.text(part, k) or ", ".join(fields.words(part, k)) for k in part if _WORDS.fullmatch(k)]
-            words = _refused(part) or max((innermost(text) for text in beside), key=len, default="") or _detailed(part)
-            if works and not warns and not (_FAILS.search(" ".join((words, *beside))) or advice_about(words)):
+            siblings = [
+                fields.text(part, k) or ", ".join(fields.words(part, k)) for k in part if _MESSAGE_KEY.fullmatch(k)
+            ]
+            message = (
+                _get_sync_error(part)
+                or max((innermost(text) for text in siblings), key=len, default="")
+                or _join_detail_messages(part)
+            )
+            if (
+                in_progress
+                and not is_warning
+                and not (_FAILURE.search(" ".join((message, *siblings))) or advice_about(message))
+            ):
                 continue
             since = next((at for k in part if k.endswith(("Time", "At")) and (at := fields.moment(part, k))), None)
-            yield Remark(words or clean_line(value), clean_line(value)[:100], f"{path}.{key}", since, works)
+            yield Remark(message or clean_line(value), clean_line(value)[:100], f"{path}.{key}", since, in_progress)
             break
 
 
-def _refused(part: Object) -> str:
-    """Why the first of its objects was not applied (Argo CD): ``syncResult: {resources: [..]}``."""
+def _get_sync_error(part: Object) -> str:
+    """Return the error of the first resource that failed in an Argo CD ``syncResult``, or ""."""
     objects = fields.items(part, "syncResult", "resources")
-    failed = (one for one in objects if fields.text(one, "status") == "SyncFailed")
-    return next((innermost(text) for one in failed if (text := fields.text(one, "message"))), "")
+    failed = (resource for resource in objects if fields.text(resource, "status") == "SyncFailed")
+    return next((innermost(text) for resource in failed if (text := fields.text(resource, "message"))), "")
 
 
-def _detailed(part: Object) -> str:
-    """Messages that stand one below the other: ``details: {OSD_DOWN: {message: ..}}``."""
+def _join_detail_messages(part: Object) -> str:
+    """Join up to three nested messages, as in ``details: {OSD_DOWN: {message: ..}}``."""
     details = (value for key in part for value in fields.mapping(part, key).values())
-    return "; ".join(list(filter(None, (fields.text(one, "message") for one in details)))[:3])
+    return "; ".join(list(filter(None, (fields.text(detail, "message") for detail in details)))[:3])

@@ -1,4 +1,4 @@
-"""A custom resource chooses nodes by a label that they lost with an upgrade: what it brings to them is gone."""
+"""Custom resources that select nodes by a deprecated label that an upgrade removed."""
 
 from __future__ import annotations
 
@@ -14,32 +14,36 @@ from incident_commander.api import kinds
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 
-_FELT, _UNFELT = 92, 60
-"""Whether anything is not well, or fails at its work."""
+_IMPACT_CONFIDENCE, _NO_IMPACT_CONFIDENCE = 92, 60
+"""The confidence with and without an affected workload."""
 
 
 def lost_nodes(case: Case) -> Iterator[Finding]:
-    """One finding for each label that nodes have another one for now."""
+    """Yield a finding for each renamed node label that a custom resource still uses."""
     labels = {label for node in case.evidence.of(kinds.NODE) for label in fields.strings(node, "metadata", "labels")}
-    gone = [old for old, new in RENAMED.items() if old not in labels and new in labels]
-    if not gone:
+    removed = [old for old, new in RENAMED.items() if old not in labels and new in labels]
+    if not removed:
         return
-    written = {ref: json.dumps(fields.mapping(obj, "spec")) for ref, obj in resources(case).items()}
-    found = ((old, ref) for ref, spec in written.items() for old in gone if old in spec)
-    for old, those in grouped(found, lambda one: one[0]).items():
-        about = [resources(case)[ref] for _, ref in those]
-        first = about[0]
-        names = ", ".join(f"{fields.text(one, 'kind')} {fields.name(one)}" for one in about[:3])
+    specs = {ref: json.dumps(fields.mapping(obj, "spec")) for ref, obj in resources(case).items()}
+    usages = ((old, ref) for ref, spec in specs.items() for old in removed if old in spec)
+    for old, group in grouped(usages, lambda usage: usage[0]).items():
+        affected = [resources(case)[ref] for _, ref in group]
+        first = affected[0]
+        names = ", ".join(f"{fields.text(resource, 'kind')} {fields.name(resource)}" for resource in affected[:3])
         yield of_object(
             Cause.CUSTOM_RESOURCE_FAILED,
             first,
-            confidence=_FELT if any(felt(case, one) for one in case.workloads) else _UNFELT,
-            summary=f"no node has the label {old} any more, by which {names} chooses nodes",
+            confidence=_IMPACT_CONFIDENCE
+            if any(felt(case, workload) for workload in case.workloads)
+            else _NO_IMPACT_CONFIDENCE,
+            summary=f"no node has the label {old} any more, but the node selector of {names} requires it",
             evidence=[citing.of_object(first, "spec")],
             facts={
-                "remedy": f"Write {RENAMED[old]} for it there; at once it helps to give the nodes the old label back: "
-                f"kubectl label node NODE {old}=",
-                "avoid": "a restart of what cannot be reached: it would look for the same nodes",
+                "remedy": (
+                    f"Change the selector to {RENAMED[old]}. As a quick workaround, restore the old label: kubectl "
+                    f"label node NODE {old}="
+                ),
+                "avoid": "restarting the unreachable workload: the selector would still match no nodes",
             },
-            about=about[1:],
+            about=affected[1:],
         )

@@ -1,4 +1,4 @@
-"""A CronJob is suspended, and a neighbour complains that what it is named for has grown old."""
+"""Suspended CronJobs whose output another workload in the namespace reports as stale."""
 
 from __future__ import annotations
 
@@ -16,40 +16,45 @@ from incident_commander.evidence.logs.heads import level_in
 from incident_commander.evidence.logs.levels import Level
 from incident_commander.evidence.logs.matcher import Phrases
 
-_OLD = Phrases([r"\btoo old\b", r"\bstale\b", r"\boutdated\b", r"\bout of date\b", r"\bexpired\b"])
-_ANY = frozenset({"cron", "cronjob", "sync", "refresh", "update", "import", "daily", "nightly", "hourly"})
-"""Words in names that say how it works, and not at what."""
-_SURE = 72
+_STALE_DATA = Phrases([r"\btoo old\b", r"\bstale\b", r"\boutdated\b", r"\bout of date\b", r"\bexpired\b"])
+_GENERIC_TOKENS = frozenset({"cron", "cronjob", "sync", "refresh", "update", "import", "daily", "nightly", "hourly"})
+"""Parts of CronJob names that do not identify the data being processed."""
+_CONFIDENCE = 72
 
 
 def missed(case: Case) -> Iterator[Finding]:
-    """One finding for each such CronJob."""
-    for cron_job in (one for one in case.evidence.of(kinds.CRON_JOB) if fields.flag(one, "spec", "suspend")):
-        name, place = fields.name(cron_job), fields.namespace(cron_job)
-        heard = [
+    """Yield a finding for each suspended CronJob whose name matches a stale-data warning in a workload's log."""
+    for cron_job in (obj for obj in case.evidence.of(kinds.CRON_JOB) if fields.flag(obj, "spec", "suspend")):
+        name, namespace = fields.name(cron_job), fields.namespace(cron_job)
+        warnings = [
             (workload, log, line)
             for workload in case.workloads
-            if workload.namespace == place and workload.name != name
-            for log, line in said(case, workload, _OLD)
+            if workload.namespace == namespace and workload.name != name
+            for log, line in said(case, workload, _STALE_DATA)
             if level_in(line) >= Level.WARN
-            and (name in line or (_words(name) - _ANY - _words(f"{place} {workload.name}")) & _words(line))
+            and (
+                name in line
+                or (_tokenise(name) - _GENERIC_TOKENS - _tokenise(f"{namespace} {workload.name}")) & _tokenise(line)
+            )
         ]
-        if heard:
-            workload, log, line = heard[-1]
+        if warnings:
+            workload, log, line = warnings[-1]
             patch = """-p '{"spec":{"suspend":false}}'"""
             yield of_object(
                 Cause.RECONCILIATION_PAUSED,
                 cron_job,
-                confidence=_SURE,
-                summary=f"CronJob {name} is suspended; probably therefore {workload.ref} says: {gist(line, 160)}",
+                confidence=_CONFIDENCE,
+                summary=f"CronJob {name} is suspended, which is probably why {workload.ref} logs: {gist(line, 160)}",
                 evidence=(citing.of_object(cron_job, "spec.suspend"), citing.of_log(log, line)),
                 facts={
                     "reason": "spec.suspend: true",
-                    "remedy": f"If the pause is over, resume it: kubectl patch cronjob {name} -n {place} {patch}",
+                    "remedy": (
+                        f"If the pause is no longer needed, run: kubectl patch cronjob {name} -n {namespace} {patch}"
+                    ),
                 },
-                about=[one for one, _, _ in heard],
+                about=[consumer for consumer, _, _ in warnings],
             )
 
 
-def _words(text: str) -> set[str]:
+def _tokenise(text: str) -> set[str]:
     return {word.removesuffix("s") for word in re.findall(r"[a-z]{4,}", text.lower())}

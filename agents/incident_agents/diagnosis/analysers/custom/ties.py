@@ -1,7 +1,7 @@
-"""What a custom resource has to do with workloads, Services and other custom resources, whatever its kind.
+"""Relations between any custom resource and workloads, Services and other custom resources.
 
-By owners, by the references in its spec (``secretName``, ``serviceRef``, ``scaleTargetRef``), by the labels that its
-controller gives to what it makes (``cnpg.io/cluster: db``), and by the list of what it has applied.
+Relations come from owner references, references in the spec (``secretName``, ``serviceRef``, ``scaleTargetRef``),
+labels set by the controller (``cnpg.io/cluster: db``) and the inventory of applied objects.
 """
 
 from __future__ import annotations
@@ -21,115 +21,116 @@ from incident_commander.evidence.evidence import reference
 from incident_commander.evidence.owners import claims_of
 from incident_commander.ports import Object
 
-_KNOWN = frozenset(kind.resource for kind in kinds.ALL if kind is not kinds.API_SERVICE)
+_BUILTIN_RESOURCES = frozenset(kind.resource for kind in kinds.ALL if kind is not kinds.API_SERVICE)
 """Kinds that have analysers of their own."""
 _NAMED = {kind.kind.lower(): kind for kind in kinds.ALL}
 _HINTS = ("service", "secret", "configmap", "deployment", "ingress")
 _HINT = re.compile(r"(?P<hint>\w*?)(KeyRef|Reference|Ref|Name)?")
-_VALUES, _DEPTH = 2000, 10
-"""Of one object, that are searched for references."""
-_ABOUT_ALERTS = frozenset(
+_MAX_VALUES, _MAX_DEPTH = 2000, 10
+"""Limits on the search for references in one object."""
+_GENERIC_ALERT_LABELS = frozenset(
     {"alertname", "severity", "namespace", "exported_namespace", "prometheus", "job", "instance", "endpoint"}
     | {"container", "cluster", "region"}
 )
 RUN = re.compile(r"[-.](\d{6,}|[bcdfghjklmnpqrstvwxz2456789]{5})$")
-"""Names of what runs once: times, and what the API server puts behind ``generateName`` (apimachinery,
-``rand.SafeEncodeString``)."""
+"""The name suffix of a one-off run: a timestamp or a ``generateName`` suffix (``rand.SafeEncodeString``)."""
 _OBJECT_LABELS = re.compile(r"(exported_|resource_|object_|customresource_)?name")
-_LEAST = 4
-"""Letters of a label's value that is looked for in a spec."""
+_MIN_MATCH_LENGTH = 4
+"""Shorter alert label names and values are too ambiguous to match against a resource."""
 
 
 @dataclass(frozen=True, slots=True)
 class Ties:
-    """``makes``: workloads that it or its controller made or changes. ``serves``: those that need what it provides."""
+    """The objects related to a custom resource. It manages the workloads in ``makes``; those in ``serves`` need it."""
 
     makes: tuple[Workload, ...]
     serves: tuple[Workload, ...]
     named: frozenset[str]
-    """References of all that its spec names."""
+    """References to the objects named in the spec or the inventory."""
     claims: frozenset[str] = frozenset()
-    """References of claims that wait for a volume of its."""
+    """References to pending PersistentVolumeClaims that the resource should provision."""
 
     @property
     def workloads(self) -> tuple[Workload, ...]:
-        """All of them."""
+        """The managed and the dependent workloads."""
         return (*self.makes, *self.serves)
 
 
 @once
 def resources(case: Case) -> dict[str, Object]:
-    """Every custom resource, and the APIs that others than the API server answer for, by its reference."""
-    found = (o for resource, objects in case.evidence.objects.items() if resource not in _KNOWN for o in objects)
-    return {reference(obj): obj for obj in found}
+    """Return all custom resources and APIServices, keyed by reference."""
+    custom_objects = (
+        o for resource, objects in case.evidence.objects.items() if resource not in _BUILTIN_RESOURCES for o in objects
+    )
+    return {reference(obj): obj for obj in custom_objects}
 
 
 @once
 def owner(case: Case, obj: Object) -> Object | None:
-    """The custom resource that it belongs to, at the top."""
-    found: Object | None = None
-    here = obj
-    for _ in range(_DEPTH):
-        refs = fields.items(here, "metadata", "ownerReferences")
-        named = ((fields.text(ref, "kind"), fields.namespace(here), fields.text(ref, "name")) for ref in refs)
-        known = (resources(case).get("/".join(filter(None, parts))) for parts in named)
-        above = next((o for o in known if o is not None), None)
-        if above is None or above is found:
+    """Return the top-level custom resource in the object's owner chain, or None."""
+    root: Object | None = None
+    current = obj
+    for _ in range(_MAX_DEPTH):
+        refs = fields.items(current, "metadata", "ownerReferences")
+        keys = ((fields.text(ref, "kind"), fields.namespace(current), fields.text(ref, "name")) for ref in refs)
+        owners = (resources(case).get("/".join(filter(None, parts))) for parts in keys)
+        parent = next((o for o in owners if o is not None), None)
+        if parent is None or parent is root:
             break
-        found = here = above
-    return found
+        root = current = parent
+    return root
 
 
 @once
 def ties(case: Case, obj: Object) -> Ties:
-    """What it has to do with whom."""
-    own, place = reference(obj), fields.namespace(obj)
-    named = frozenset(_references(obj, place)) | frozenset(_applied(obj))
+    """Return the workloads, claims and other objects related to the custom resource."""
+    self_ref, namespace = reference(obj), fields.namespace(obj)
+    referenced = frozenset(_iter_spec_references(obj, namespace)) | frozenset(_iter_inventory(obj))
     if fields.text(obj, "kind").endswith(
         "Secret"
-    ):  # ExternalSecret, SealedSecret: of the same name, if no other is told
-        named |= {f"Secret/{place}/{fields.name(obj)}"}
-    makes, serves = {}, {}
-    answers = _answers_for(case, obj)
+    ):  # ExternalSecret and SealedSecret create a Secret of the same name by default
+        referenced |= {f"Secret/{namespace}/{fields.name(obj)}"}
+    managed, dependents = {}, {}
+    api_backend = _find_api_backend(case, obj)
     for workload in case.workloads:
-        if workload is answers or workload.ref in named or _made_by(case, workload, obj):
-            makes[workload.ref] = workload
-        elif workload.namespace == place and named & _used(case, workload):
-            serves[workload.ref] = workload
+        if workload is api_backend or workload.ref in referenced or _is_managed_by(case, workload, obj):
+            managed[workload.ref] = workload
+        elif workload.namespace == namespace and referenced & _find_used_objects(case, workload):
+            dependents[workload.ref] = workload
     if brings_nodes(obj):
-        serves |= {w.ref: w for w, pod in case.sick if pods.phase(pod) == "Pending" and not _placed(pod)}
-    waiting = _waiting_for(case, obj)
-    for pod in case.evidence.of(kinds.POD) if waiting else ():
+        dependents |= {w.ref: w for w, pod in case.sick if pods.phase(pod) == "Pending" and not _is_scheduled(pod)}
+    pending_claims = _find_pending_claims(case, obj)
+    for pod in case.evidence.of(kinds.POD) if pending_claims else ():
         mounted = {f"PersistentVolumeClaim/{fields.namespace(pod)}/{claim}" for claim in claims_of(pod)}
-        if mounted & waiting and (user := case.workload_of(pod)) is not None:
-            serves[user.ref] = user
-    return Ties(tuple(makes.values()), tuple(serves.values()), named - {own}, waiting)
+        if mounted & pending_claims and (user := case.workload_of(pod)) is not None:
+            dependents[user.ref] = user
+    return Ties(tuple(managed.values()), tuple(dependents.values()), referenced - {self_ref}, pending_claims)
 
 
-def _answers_for(case: Case, obj: Object) -> Workload | None:
-    """Who answers for an API in the place of the API server."""
+def _find_api_backend(case: Case, obj: Object) -> Workload | None:
+    """Return the workload that serves an APIService, or None for other kinds."""
     service = fields.mapping(obj, "spec", "service")
     if fields.text(obj, "kind") != kinds.API_SERVICE.kind or not service:
         return None
-    named = (fields.text(service, key) for key in ("namespace", "name"))
-    return behind_service(case, case.find(kinds.SERVICE, *named))
+    service_key = (fields.text(service, key) for key in ("namespace", "name"))
+    return behind_service(case, case.find(kinds.SERVICE, *service_key))
 
 
 def brings_nodes(obj: Object) -> bool:
-    """Whether it says which nodes are added: Karpenter's pools, classes and claims."""
+    """Return True for Karpenter resources, which control node provisioning."""
     return "karpenter" in fields.text(obj, "apiVersion")
 
 
-def _placed(pod: Object) -> bool:
+def _is_scheduled(pod: Object) -> bool:
     return bool(fields.text(pod, "spec", "nodeName"))
 
 
-def _waiting_for(case: Case, obj: Object) -> frozenset[str]:
-    """Claims without a volume whose StorageClass names the resource in its parameters, as Rook's ``clusterID``."""
+def _find_pending_claims(case: Case, obj: Object) -> frozenset[str]:
+    """Return pending claims whose StorageClass parameters name the resource, as Rook's ``clusterID`` does."""
     classes = {
-        fields.name(one)
-        for one in case.evidence.of(kinds.STORAGE_CLASS)
-        if {fields.name(obj), fields.namespace(obj)} & {*fields.strings(one, "parameters").values()}
+        fields.name(storage_class)
+        for storage_class in case.evidence.of(kinds.STORAGE_CLASS)
+        if {fields.name(obj), fields.namespace(obj)} & {*fields.strings(storage_class, "parameters").values()}
     }
     pending = (
         c for c in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM) if fields.text(c, "status", "phase") == "Pending"
@@ -138,146 +139,163 @@ def _waiting_for(case: Case, obj: Object) -> frozenset[str]:
 
 
 def naming(case: Case, obj: Object) -> Alert | None:
-    """An alert that fires about the object itself, about whose run it is, or about what only its spec names."""
-    spec = {text for _, text in _texts(fields.mapping(obj, "spec"))}
-    place, own, name = fields.namespace(obj), fields.text(obj, "kind").lower(), fields.name(obj)
-    again = RUN.sub("", name)
-    spelt = re.compile(rf"\b{re.escape(own)}[ /](?:{re.escape(place)}/)?{re.escape(name)}(?![.-]?\w)", re.IGNORECASE)
+    """Return an alert that names the object, the series it is a run of, or a distinctive value in its spec."""
+    spec = {text for _, text in _iter_strings(fields.mapping(obj, "spec"))}
+    namespace, kind, name = fields.namespace(obj), fields.text(obj, "kind").lower(), fields.name(obj)
+    series_name = RUN.sub("", name)
+    mention = re.compile(
+        rf"\b{re.escape(kind)}[ /](?:{re.escape(namespace)}/)?{re.escape(name)}(?![.-]?\w)", re.IGNORECASE
+    )
     for alert in case.alerts:
-        where = alert.labels.get("exported_namespace") or alert.labels.get("namespace")
-        if where not in (None, "", place) and place:
+        alert_namespace = alert.labels.get("exported_namespace") or alert.labels.get("namespace")
+        if alert_namespace not in (None, "", namespace) and namespace:
             continue
-        if any(map(spelt.search, alert.annotations.values())):
+        if any(map(mention.search, alert.annotations.values())):
             return alert
         for label, value in alert.labels.items():
             short = label.removeprefix("exported_").removesuffix("_name")
-            of_kind = len(short) >= _LEAST and (short in own or own in short)
-            if value == name and (of_kind or _OBJECT_LABELS.fullmatch(label)):
+            names_kind = len(short) >= _MIN_MATCH_LENGTH and (short in kind or kind in short)
+            if value == name and (names_kind or _OBJECT_LABELS.fullmatch(label)):
                 return alert
-            told = label not in _ABOUT_ALERTS and short not in _NAMED and len(value) >= _LEAST
-            if told and (value in spec or value == again != name):
+            is_distinctive = (
+                label not in _GENERIC_ALERT_LABELS and short not in _NAMED and len(value) >= _MIN_MATCH_LENGTH
+            )
+            if is_distinctive and (value in spec or value == series_name != name):
                 return alert
     return None
 
 
-def _texts(value: Any) -> Iterator[tuple[str, str]]:
-    """Keys and texts, at any depth, within bounds."""
-    left: list[tuple[str, Any, int]] = [("", value, 0)]
-    for _ in range(_VALUES):
-        if not left:
+def _iter_strings(value: Any) -> Iterator[tuple[str, str]]:
+    """Yield the key and value of each nested string, up to the size and depth limits."""
+    stack: list[tuple[str, Any, int]] = [("", value, 0)]
+    for _ in range(_MAX_VALUES):
+        if not stack:
             return
-        key, found, depth = left.pop()
-        if isinstance(found, str):
-            yield key, found
-        elif depth < _DEPTH and isinstance(found, dict):
-            left += [(str(k), v, depth + 1) for k, v in found.items()]
-        elif depth < _DEPTH and isinstance(found, list):
-            left += [(key, v, depth + 1) for v in found]
+        key, item, depth = stack.pop()
+        if isinstance(item, str):
+            yield key, item
+        elif depth < _MAX_DEPTH and isinstance(item, dict):
+            stack += [(str(k), v, depth + 1) for k, v in item.items()]
+        elif depth < _MAX_DEPTH and isinstance(item, list):
+            stack += [(key, v, depth + 1) for v in item]
 
 
-def _references(obj: Object, place: str) -> Iterator[str]:
-    """``secretName: x``, ``stableService: x`` and ``issuerRef: {kind, name}``, at any depth of the spec."""
-    left: list[tuple[str, Any, int]] = [("", fields.mapping(obj, "spec"), 0)]
-    for _ in range(_VALUES):
-        if not left:
+def _iter_spec_references(obj: Object, namespace: str) -> Iterator[str]:
+    """Yield references from nested spec fields such as ``secretName``, ``stableService`` and ``issuerRef``."""
+    stack: list[tuple[str, Any, int]] = [("", fields.mapping(obj, "spec"), 0)]
+    for _ in range(_MAX_VALUES):
+        if not stack:
             return
-        key, found, depth = left.pop()
+        key, value, depth = stack.pop()
         hint = match["hint"] if (match := _HINT.fullmatch(key)) is not None else ""
-        if key == "dependsOn":  # Flux: others of its kind
+        if key == "dependsOn":  # Flux dependencies are of the same kind
             hint = fields.text(obj, "kind")
-        if isinstance(found, str) and key and key != "name":
-            yield from _reference(hint, found, place)
-        elif isinstance(found, dict) and depth < _DEPTH:
-            if (name := fields.text(found, "name")) and key:
-                told = fields.text(found, "kind")
-                for kind in (told,) if told else ("Deployment", "Secret") if hint.endswith("arget") else (hint,):
-                    yield from _reference(kind, name, fields.text(found, "namespace") or place)
-            left += [(str(k), v, depth + 1) for k, v in found.items()]
-        elif isinstance(found, list) and depth < _DEPTH:
-            left += [(key, v, depth + 1) for v in found]
+        if isinstance(value, str) and key and key != "name":
+            yield from _resolve_reference(hint, value, namespace)
+        elif isinstance(value, dict) and depth < _MAX_DEPTH:
+            if (name := fields.text(value, "name")) and key:
+                explicit_kind = fields.text(value, "kind")
+                for kind in (
+                    (explicit_kind,)
+                    if explicit_kind
+                    else ("Deployment", "Secret")
+                    if hint.endswith("arget")
+                    else (hint,)
+                ):
+                    yield from _resolve_reference(kind, name, fields.text(value, "namespace") or namespace)
+            stack += [(str(k), v, depth + 1) for k, v in value.items()]
+        elif isinstance(value, list) and depth < _MAX_DEPTH:
+            stack += [(key, v, depth + 1) for v in value]
 
 
-def _reference(hint: str, name: str, place: str) -> Iterator[str]:
-    """``stableService`` means a Service. What is none of the kinds known here is a custom resource of that kind."""
+def _resolve_reference(hint: str, name: str, namespace: str) -> Iterator[str]:
+    """Yield the references that a field may denote, inferring the kind from ``hint``.
+
+    For example, ``stableService`` denotes a Service. An unrecognised hint is treated as a custom resource kind.
+    """
     if not hint or not name or "/" in name:
         return
     kind = _NAMED.get(hint.lower())
     if kind is None and hint[0].islower():
         kind = next((_NAMED[word] for word in _HINTS if word in hint.lower()), None)
     if kind is not None:
-        yield "/".join(filter(None, (kind.kind, place if kind.namespaced else "", name)))
+        yield "/".join(filter(None, (kind.kind, namespace if kind.namespaced else "", name)))
     else:
-        yield f"{hint[0].upper()}{hint[1:]}/{place}/{name}"
+        yield f"{hint[0].upper()}{hint[1:]}/{namespace}/{name}"
         yield f"{hint[0].upper()}{hint[1:]}/{name}"
 
 
-def _applied(obj: Object) -> Iterator[str]:
-    """Flux: ``inventory.entries[].id`` is NAMESPACE_NAME_GROUP_KIND (fluxcd/pkg ssa); Argo CD: ``resources``."""
-    for entry in fields.items(obj, "status", "inventory", "entries")[:_VALUES]:
-        place, name, _, kind = (*fields.text(entry, "id").split("_"), "", "", "", "")[:4]
-        yield "/".join(filter(None, (kind, place, name)))
-    for entry in fields.items(obj, "status", "resources")[:_VALUES]:
+def _iter_inventory(obj: Object) -> Iterator[str]:
+    """Yield references to the objects that a Flux or Argo CD resource has applied.
+
+    Flux inventory IDs have the form NAMESPACE_NAME_GROUP_KIND (fluxcd/pkg ssa).
+    """
+    for entry in fields.items(obj, "status", "inventory", "entries")[:_MAX_VALUES]:
+        namespace, name, _, kind = (*fields.text(entry, "id").split("_"), "", "", "", "")[:4]
+        yield "/".join(filter(None, (kind, namespace, name)))
+    for entry in fields.items(obj, "status", "resources")[:_MAX_VALUES]:
         yield "/".join(filter(None, (fields.text(entry, key) for key in ("kind", "namespace", "name"))))
 
 
-def _made_by(case: Case, workload: Workload, obj: Object) -> bool:
-    above = owner(case, workload.object)
-    if above is not None and (above is obj or reference(above) == reference(obj)):
+def _is_managed_by(case: Case, workload: Workload, obj: Object) -> bool:
+    root = owner(case, workload.object)
+    if root is not None and (root is obj or reference(root) == reference(obj)):
         return True
     group = fields.text(obj, "apiVersion").partition("/")[0]
-    marks = {**fields.strings(workload.object, "metadata", "labels"), **workload.labels}
+    labels = {**fields.strings(workload.object, "metadata", "labels"), **workload.labels}
     for pod in workload.pods[:1]:
-        marks |= fields.strings(pod, "metadata", "labels")
-    return any(value == fields.name(obj) and _of_group(key, group) for key, value in marks.items()) and (
+        labels |= fields.strings(pod, "metadata", "labels")
+    return any(value == fields.name(obj) and _is_in_group(key, group) for key, value in labels.items()) and (
         workload.namespace == fields.namespace(obj) or not fields.namespace(obj)
     )
 
 
 def makers(case: Case, obj: Object) -> list[Object]:
-    """The custom resources that made it: by its owners, or by labels of a controller (``cnpg.io/cluster``)."""
-    above = owner(case, obj)
-    marks = [(key, value) for key, value in fields.strings(obj, "metadata", "labels").items() if "/" in key]
-    near = (
-        (one for one in resources(case).values() if fields.namespace(one) in ("", fields.namespace(obj)))
-        if marks
+    """Return the custom resources that manage the object, by ownership or a label such as ``cnpg.io/cluster``."""
+    root = owner(case, obj)
+    labels = [(key, value) for key, value in fields.strings(obj, "metadata", "labels").items() if "/" in key]
+    candidates = (
+        (resource for resource in resources(case).values() if fields.namespace(resource) in ("", fields.namespace(obj)))
+        if labels
         else ()
     )
     return [
-        one
-        for one in near
-        if one is not above
+        resource
+        for resource in candidates
+        if resource is not root
         and any(
-            v == fields.name(one) and _of_group(k, fields.text(one, "apiVersion").partition("/")[0]) for k, v in marks
+            v == fields.name(resource) and _is_in_group(k, fields.text(resource, "apiVersion").partition("/")[0])
+            for k, v in labels
         )
-    ] + ([above] if above is not None else [])
+    ] + ([root] if root is not None else [])
 
 
 def made_with(case: Case, obj: Object) -> list[Object]:
-    """The custom resources that made it, and the Services that they made as well."""
-    above = makers(case, obj)
-    here = case.services(fields.namespace(obj)) if above else ()
-    return [*above, *(s for s in here if any(one in makers(case, s) for one in above))]
+    """Return the custom resources that manage the object, and the Services that they also manage."""
+    managers = makers(case, obj)
+    services = case.services(fields.namespace(obj)) if managers else ()
+    return [*managers, *(s for s in services if any(manager in makers(case, s) for manager in managers))]
 
 
-def _of_group(key: str, group: str) -> bool:
-    """Whether a label or an annotation belongs to who serves the group: ``cnpg.io/cluster`` to postgresql.cnpg.io."""
+def _is_in_group(key: str, group: str) -> bool:
+    """Return True if a label or annotation key shares the API group's domain, such as ``cnpg.io``."""
     domain = key.rpartition("/")[0]
     return bool(domain) and domain.split(".")[-2:] == group.split(".")[-2:]
 
 
 def instructions(obj: Object) -> dict[str, str]:
-    """The annotations by which people speak to the resource's own controller."""
+    """Return the annotations addressed to the resource's own controller."""
     group = fields.text(obj, "apiVersion").partition("/")[0]
-    return {k: v for k, v in fields.strings(obj, "metadata", "annotations").items() if _of_group(k, group)}
+    return {k: v for k, v in fields.strings(obj, "metadata", "annotations").items() if _is_in_group(k, group)}
 
 
 @once
-def _used(case: Case, workload: Workload) -> frozenset[str]:
-    """Services that lead to it, and Secrets, ConfigMaps and claims of its pods."""
+def _find_used_objects(case: Case, workload: Workload) -> frozenset[str]:
+    """Return references to the workload's Services and to the Secrets, ConfigMaps and claims of its pods."""
     template = fields.mapping(workload.object, "spec", "template") or workload.object
-    found = set(_references({"spec": template}, workload.namespace))
+    refs = set(_iter_spec_references({"spec": template}, workload.namespace))
     for service in case.services(workload.namespace):
         selector = fields.strings(service, "spec", "selector")
         if selector and selector.items() <= workload.labels.items():
-            found.add(reference(service))
-    return frozenset(found)
+            refs.add(reference(service))
+    return frozenset(refs)

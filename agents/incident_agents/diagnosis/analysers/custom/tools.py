@@ -1,4 +1,4 @@
-"""What the tool behind a custom resource can do about its troubles: ``tools.toml``."""
+"""Tool-specific advice for failing custom resources, loaded from ``tools.toml``."""
 
 from __future__ import annotations
 
@@ -16,102 +16,109 @@ from incident_commander.evidence import fields
 from incident_commander.ports import Object
 
 _FILE = Path(__file__).with_name("tools.toml")
-_ANY = "*"
+_ANY_KIND = "*"
 
 
 @cache
 def known() -> Mapping[str, dict[str, Any]]:
-    """The entries of the file, by kind."""
+    """Return the entries of ``tools.toml``, keyed by kind."""
     return tomllib.loads(_FILE.read_text(encoding="utf-8"))
 
 
 def typed(kind: str) -> Object:
-    """A kind of the file with its group; versions are not compared."""
-    written = next(name for name in known() if name.partition(".")[0] == kind)
-    return {"apiVersion": f"{known()[written].get('group') or written.partition('.')[2]}/v1", "kind": kind}
+    """Return ``apiVersion`` and ``kind`` for a kind in ``tools.toml``. The version is a placeholder."""
+    entry_name = next(name for name in known() if name.partition(".")[0] == kind)
+    return {"apiVersion": f"{known()[entry_name].get('group') or entry_name.partition('.')[2]}/v1", "kind": kind}
 
 
 def remedy(obj: Object, said: str, *, final: bool, whole: str = "") -> dict[str, str]:
-    """What to do about what it says, as the facts ``remedy`` and ``avoid``; empty where its tool knows nothing.
+    """Return the ``remedy`` and ``avoid`` facts for a resource's error message, or {} if there is no advice.
 
-    ``final``: the controller has given up, so that nothing comes of waiting. ``whole``: the same words with those that
-    each layer has put before them.
+    ``said`` is the unwrapped message and ``whole`` the full one. ``final`` means the controller has stopped retrying.
     """
-    own = _of(obj)
-    if found := _told(own, obj, said, whole):
-        return found
-    if "again" in own:
-        words = (
-            "Mend what its message says, then have it tried again" if not final else "It does not try again by itself"
+    entry = _find_entry(obj)
+    if facts := _match_advice(entry, obj, said, whole):
+        return facts
+    if "again" in entry:
+        instruction = (
+            "Fix the reported error, then retry" if not final else "The controller has stopped retrying. Retry manually"
         )
-        return {"remedy": _filled(f"{words}: {own['again']}", obj)}
-    return {"remedy": _filled(f"See why: {own['look']}", obj)} if "look" in own else {}
+        return {"remedy": _fill_placeholders(f"{instruction}: {entry['again']}", obj)}
+    return {"remedy": _fill_placeholders(f"Check the details: {entry['look']}", obj)} if "look" in entry else {}
 
 
 def advice(entry: str, obj: Object, said: str) -> dict[str, str]:
-    """The same of an object that is no custom resource, by the name of its entry."""
-    return _told(known().get(entry, {}), obj, said)
+    """Return advice facts for the error message of a built-in object, from the named ``tools.toml`` entry."""
+    return _match_advice(known().get(entry, {}), obj, said)
 
 
 def refused_by_cloud(obj: Object, said: str) -> dict[str, str]:
-    """The same where a driver or a controller says that its cloud does not let it work; empty for all else."""
-    return _first(known()["Cloud"]["when"], obj, said)
+    """Return advice facts if the message is a known cloud provider API error, otherwise {}."""
+    return _match_first_rule(known()["Cloud"]["when"], obj, said)
 
 
-def _told(own: Mapping[str, Any], obj: Object, said: str, whole: str = "") -> dict[str, str]:
+def _match_advice(entry: Mapping[str, Any], obj: Object, message: str, full_message: str = "") -> dict[str, str]:
     return (
-        _first(own.get("when", ()), obj, said)
-        or _by_product(own, obj, f"{said} {whole}")
-        or _first(known()[_ANY]["when"], obj, said)
+        _match_first_rule(entry.get("when", ()), obj, message)
+        or _match_known_error(entry, obj, f"{message} {full_message}")
+        or _match_first_rule(known()[_ANY_KIND]["when"], obj, message)
     )
 
 
-_LIMITED = re.compile(r"rate.?limit|retry after|too many|quota", re.IGNORECASE)
-"""Who is told so and asks again at once makes it worse."""
+_RATE_LIMITED = re.compile(r"rate.?limit|retry after|too many|quota", re.IGNORECASE)
+"""Errors that an immediate retry makes worse."""
 
 
-def _by_product(own: Mapping[str, Any], obj: Object, said: str) -> dict[str, str]:
-    """What helps against words that a product is known by, and how its controller is told to try again."""
-    found = {fact: _named(text, obj) for fact, text in advice_about(said).items()}
-    again = _filled(own["again"], obj) if found and "again" in own and not _LIMITED.search(said) else ""
-    then = f"{found['remedy'].rstrip('.')}. Then: {again}" if again else ""
-    return {**found, "remedy": Remedy.of(found["remedy"]).with_text(then)} if 0 < len(then) <= LONGEST else found
+def _match_known_error(entry: Mapping[str, Any], obj: Object, message: str) -> dict[str, str]:
+    """Return the advice for a known error, followed by the tool's retry command if that is safe and fits."""
+    facts = {fact: _insert_name(text, obj) for fact, text in advice_about(message).items()}
+    retry_command = (
+        _fill_placeholders(entry["again"], obj)
+        if facts and "again" in entry and not _RATE_LIMITED.search(message)
+        else ""
+    )
+    with_retry = f"{facts['remedy'].rstrip('.')}. Then: {retry_command}" if retry_command else ""
+    return (
+        {**facts, "remedy": Remedy.of(facts["remedy"]).with_text(with_retry)}
+        if 0 < len(with_retry) <= LONGEST
+        else facts
+    )
 
 
-def _named(advice: str, obj: Object) -> str:
-    """A command about one of its kind is about this one, where there is room for its name."""
+def _insert_name(advice: str, obj: Object) -> str:
+    """Replace the NAME placeholder in a command with the object's name and namespace, if the result fits."""
     kind = fields.text(obj, "kind").lower()
-    named = advice.replace(f" {kind} NAME", f" {kind} {fields.name(obj)} -n {fields.namespace(obj)}")
-    return named if len(named) <= LONGEST else advice
+    filled = advice.replace(f" {kind} NAME", f" {kind} {fields.name(obj)} -n {fields.namespace(obj)}")
+    return filled if len(filled) <= LONGEST else advice
 
 
-def _first(entries: Iterable[Mapping[str, Any]], obj: Object, said: str) -> dict[str, str]:
-    for one in entries:
-        if (match := re.search(one["says"], said, re.IGNORECASE)) is not None:
-            typed = {key: one[key] for key in Remedy.__slots__ if key in one}
-            found = {"remedy": Remedy(one["do"], **typed), "avoid": one.get("avoid", "")}
-            return {fact: _filled(text, obj, match.groupdict()) for fact, text in found.items() if text}
+def _match_first_rule(entries: Iterable[Mapping[str, Any]], obj: Object, message: str) -> dict[str, str]:
+    for rule in entries:
+        if (match := re.search(rule["says"], message, re.IGNORECASE)) is not None:
+            remedy_fields = {key: rule[key] for key in Remedy.__slots__ if key in rule}
+            facts = {"remedy": Remedy(rule["do"], **remedy_fields), "avoid": rule.get("avoid", "")}
+            return {fact: _fill_placeholders(text, obj, match.groupdict()) for fact, text in facts.items() if text}
     return {}
 
 
 def resumption(obj: Object) -> str:
-    """The command that ends a pause, where its tool has one."""
-    return _filled(_of(obj).get("resume", ""), obj)
+    """Return the tool's command for resuming the paused resource, or "" if it has none."""
+    return _fill_placeholders(_find_entry(obj).get("resume", ""), obj)
 
 
-def _of(obj: Object) -> dict[str, Any]:
+def _find_entry(obj: Object) -> dict[str, Any]:
     kind, group = fields.text(obj, "kind"), fields.text(obj, "apiVersion").partition("/")[0]
-    found = known().get(f"{kind}.{group}") or known().get(kind, {})
-    return found if group.endswith(found.get("group", "")) else {}
+    entry = known().get(f"{kind}.{group}") or known().get(kind, {})
+    return entry if group.endswith(entry.get("group", "")) else {}
 
 
-def _place(obj: Object) -> str:
-    """The namespace in which it applies things: Argo CD's destination, Flux's target, else its own."""
+def _get_target_namespace(obj: Object) -> str:
+    """Return the namespace that an Argo CD or Flux resource deploys to, defaulting to the resource's own."""
     keys = (("destination", "namespace"), ("targetNamespace",))
-    return next((place for key in keys if (place := fields.text(obj, "spec", *key))), fields.namespace(obj))
+    return next((namespace for key in keys if (namespace := fields.text(obj, "spec", *key))), fields.namespace(obj))
 
 
-def _filled(text: str, obj: Object, more: Mapping[str, str | None] | None = None) -> str:
+def _fill_placeholders(text: str, obj: Object, overrides: Mapping[str, str | None] | None = None) -> str:
     values = {"name": fields.name(obj), "namespace": fields.namespace(obj), "kind": fields.text(obj, "kind")}
-    values["place"] = _place(obj)
-    return text.format_map(values | {key: value or values.get(key, "") for key, value in (more or {}).items()})
+    values["place"] = _get_target_namespace(obj)
+    return text.format_map(values | {key: value or values.get(key, "") for key, value in (overrides or {}).items()})

@@ -1,6 +1,6 @@
-"""Nobody looks after a custom resource: its controller is missing, is switched off, or watches other namespaces.
+"""Custom resources that are not reconciled because their controller is missing, stopped or watches elsewhere.
 
-Whoever reconciles a resource writes a status, sooner or later; one without any was never looked at.
+A controller eventually writes a status, so a resource without one has never been reconciled.
 """
 
 from __future__ import annotations
@@ -21,117 +21,138 @@ from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 from incident_commander.ports import Object
 
-_PATIENCE, _RECENT = timedelta(minutes=3), timedelta(days=1)
-_KNOWN, _SILENT, _PERHAPS = 86, 62, 44
-"""It is seen why nobody does; others of its kind have a status, and it has none; some kinds get one only when used."""
-_WATCHED = re.compile(r"(?:^|_)WATCH(?:ED)?_?NAMESPACES?$|^NAMESPACES?_TO_WATCH$")
-_WAITS = re.compile(r"attempting to acquire leader lease (?P<place>[\w-]+)/(?P<name>[\w.-]*[\w-])")
-_ARGUMENT = re.compile(r"--?(?:watch-?|target-?)?namespaces?=(?P<places>[\w.,-]+)")
+_GRACE_PERIOD, _MAX_AGE = timedelta(minutes=3), timedelta(days=1)
+_EXPLAINED_CONFIDENCE, _LIKELY_CONFIDENCE, _POSSIBLE_CONFIDENCE = 86, 62, 44
+"""Confidence levels: the reason is known; others of the kind have a status; the kind may get one only when used."""
+_WATCH_VARIABLE = re.compile(r"(?:^|_)WATCH(?:ED)?_?NAMESPACES?$|^NAMESPACES?_TO_WATCH$")
+_ACQUIRING_LEASE = re.compile(r"attempting to acquire leader lease (?P<place>[\w-]+)/(?P<name>[\w.-]*[\w-])")
+_WATCH_ARGUMENT = re.compile(r"--?(?:watch-?|target-?)?namespaces?=(?P<places>[\w.,-]+)")
 
 
 def unattended(case: Case) -> Iterator[Finding]:
-    """One finding for each that was made lately, is of a known tool, and has no status."""
-    attended = {_type(obj) for obj in resources(case).values() if fields.mapping(obj, "status")}
+    """Yield a finding for each custom resource that should have a status by now but has none."""
+    reconciled_types = {_get_type(obj) for obj in resources(case).values() if fields.mapping(obj, "status")}
     for obj in resources(case).values():
-        made = fields.created(obj)
-        if made is None or case.now - made <= _PATIENCE or fields.mapping(obj, "status"):
+        created_at = fields.created(obj)
+        if created_at is None or case.now - created_at <= _GRACE_PERIOD or fields.mapping(obj, "status"):
             continue
-        if (waits := _second(case, obj)) is not None:
-            yield _finding(case, obj, *waits)
+        if (conflict := _find_lease_conflict(case, obj)) is not None:
+            yield _build_finding(case, obj, *conflict)
             continue
-        if case.now - made >= _RECENT:
+        if case.now - created_at >= _MAX_AGE:
             continue
-        alike = _type(obj) in attended
-        why = _why(case, obj, alike=alike) if alike or _gets_one(obj) else None
-        if why is not None:
-            yield _finding(case, obj, *why)
+        peers_have_status = _get_type(obj) in reconciled_types
+        explanation = (
+            _explain_missing_status(case, obj, peers_have_status=peers_have_status)
+            if peers_have_status or _expects_status(obj)
+            else None
+        )
+        if explanation is not None:
+            yield _build_finding(case, obj, *explanation)
 
 
-def _second(case: Case, obj: Object) -> tuple[int, str, str, Workload | None] | None:
-    """Its controller waits for a lead that another one has, which serves others.
+def _find_lease_conflict(case: Case, obj: Object) -> tuple[int, str, str, Workload | None] | None:
+    """Return confidence, reason, remedy and controller if another controller holds this one's leader lease.
 
-    https://pkg.go.dev/sigs.k8s.io/controller-runtime/pkg/manager#Options: LeaderElectionID
+    See LeaderElectionID in https://pkg.go.dev/sigs.k8s.io/controller-runtime/pkg/manager#Options
     """
-    for keeper in keepers(case, obj):
-        for listened in case.listen_to(keeper):
-            said = next((m for r in listened.holding(("leader lease",)) if (m := _WAITS.search(r.line))), None)
-            lease = case.find(kinds.LEASE, said["place"], said["name"]) if said is not None else None
-            holder = fields.text(lease, "spec", "holderIdentity")
-            other = next((w for w in case.workloads if w is not keeper and holder.startswith(f"{w.name}-")), None)
-            if other is None or holder.startswith(f"{keeper.name}-"):
-                continue
-            why = f"{keeper.ref} waits for lease {fields.name(lease)}, which {other.ref} has"
-            remedy = Remedy(
-                f"Give {keeper.short} a lease of its own: another leader election ID or "
-                f"namespace, as its chart has it; or let {other.short} serve all namespaces.",
-                target=keeper.short,
+    for controller in keepers(case, obj):
+        for transcript in case.listen_to(controller):
+            match = next(
+                (m for r in transcript.holding(("leader lease",)) if (m := _ACQUIRING_LEASE.search(r.line))), None
             )
-            return _KNOWN, why, remedy, keeper
+            lease = case.find(kinds.LEASE, match["place"], match["name"]) if match is not None else None
+            holder = fields.text(lease, "spec", "holderIdentity")
+            leader = next((w for w in case.workloads if w is not controller and holder.startswith(f"{w.name}-")), None)
+            if leader is None or holder.startswith(f"{controller.name}-"):
+                continue
+            reason = f"{controller.ref} is waiting for lease {fields.name(lease)}, which {leader.ref} holds"
+            remedy = Remedy(
+                f"Give {controller.short} its own lease by setting a different leader election ID or namespace in "
+                f"its chart, or let {leader.short} watch all namespaces.",
+                target=controller.short,
+            )
+            return _EXPLAINED_CONFIDENCE, reason, remedy, controller
     return None
 
 
-def _type(obj: Object) -> tuple[str, str]:
+def _get_type(obj: Object) -> tuple[str, str]:
     return fields.text(obj, "apiVersion"), fields.text(obj, "kind")
 
 
-def _gets_one(obj: Object) -> bool:
-    """Whether its kind is of a known tool."""
+def _expects_status(obj: Object) -> bool:
+    """Return True if the resource has a spec and its kind is listed in ``tools.toml``."""
     kind = fields.text(obj, "kind")
-    known = any(name.partition(".")[0] == kind for name in tools.known())
-    return known and bool(fields.mapping(obj, "spec"))
+    is_listed = any(name.partition(".")[0] == kind for name in tools.known())
+    return is_listed and bool(fields.mapping(obj, "spec"))
 
 
-def _why(case: Case, obj: Object, *, alike: bool) -> tuple[int, str, str, Workload | None] | None:
-    group, place = fields.text(obj, "apiVersion").partition("/")[0], fields.namespace(obj)
-    found = keepers(case, obj)
-    if not found:
-        # Where little was read, it may run elsewhere.
-        places = {fields.namespace(pod) for pod in case.evidence.of(kinds.POD)}
-        whole = case.evidence.namespace is None and len(places) > 1
-        remedy = f"Install the controller that serves {group}, or start it again: only its definitions are there."
-        return (_KNOWN, f"no controller of {group} runs here", remedy, None) if whole else None
-    keeper = found[0]
-    if all(fields.integer(w.object, "spec", "replicas") == 0 for w in found):
-        remedy = f"Scale it up: kubectl scale {keeper.short} -n {keeper.namespace} --replicas=1"
-        return _KNOWN, f"{keeper.ref}, which would, is scaled to zero", remedy, keeper
-    watched = [places for w in found if (places := _watched(w))]
-    if place and watched and all(place not in places for places in watched):
+def _explain_missing_status(
+    case: Case, obj: Object, *, peers_have_status: bool
+) -> tuple[int, str, str, Workload | None] | None:
+    group, namespace = fields.text(obj, "apiVersion").partition("/")[0], fields.namespace(obj)
+    controllers = keepers(case, obj)
+    if not controllers:
+        # The controller may run in a namespace that was not collected.
+        namespaces = {fields.namespace(pod) for pod in case.evidence.of(kinds.POD)}
+        cluster_wide = case.evidence.namespace is None and len(namespaces) > 1
+        remedy = f"Install or start the controller for {group}: only its CRDs are present."
+        return (_EXPLAINED_CONFIDENCE, f"no controller for {group} is running", remedy, None) if cluster_wide else None
+    controller = controllers[0]
+    if all(fields.integer(w.object, "spec", "replicas") == 0 for w in controllers):
+        remedy = f"Scale up the controller: kubectl scale {controller.short} -n {controller.namespace} --replicas=1"
+        return _EXPLAINED_CONFIDENCE, f"its controller {controller.ref} is scaled to zero", remedy, controller
+    watched = [namespaces for w in controllers if (namespaces := _get_watched_namespaces(w))]
+    if namespace and watched and all(namespace not in namespaces for namespaces in watched):
         remedy = (
-            f"Let {keeper.short} watch namespace {place} too (WATCH_NAMESPACE, or the same in its chart), or move it."
+            f"Configure {controller.short} to also watch namespace {namespace} (WATCH_NAMESPACE or its chart value), "
+            "or move the resource."
         )
-        return _KNOWN, f"{keeper.ref} watches {', '.join(sorted(watched[0]))} alone", remedy, keeper
+        return (
+            _EXPLAINED_CONFIDENCE,
+            f"{controller.ref} watches only {', '.join(sorted(watched[0]))}",
+            remedy,
+            controller,
+        )
     remedy = (
-        f"See why {keeper.short} passes it over: its log, whether it leads (kubectl get lease -n {keeper.namespace}), "
-        "and the rights of its ServiceAccount."
+        f"Find out why {controller.short} skips the resource: check its log, leader election (kubectl get lease -n "
+        f"{controller.namespace}) and RBAC permissions."
     )
-    return _SILENT if alike else _PERHAPS, f"{keeper.ref} has not looked at it", remedy, keeper
+    return (
+        _LIKELY_CONFIDENCE if peers_have_status else _POSSIBLE_CONFIDENCE,
+        f"{controller.ref} has not processed it",
+        remedy,
+        controller,
+    )
 
 
-def _watched(workload: Workload) -> set[str]:
-    """The namespaces that it is told to watch; empty for all."""
-    found: set[str] = set()
+def _get_watched_namespaces(workload: Workload) -> set[str]:
+    """Return the namespaces that the controller is configured to watch. An empty set means all."""
+    namespaces: set[str] = set()
     for container in fields.items(workload.object, "spec", "template", "spec", "containers"):
-        given = [
+        values = [
             fields.text(variable, "value")
             for variable in fields.items(container, "env")
-            if _WATCHED.search(fields.text(variable, "name"))
+            if _WATCH_VARIABLE.search(fields.text(variable, "name"))
         ]
-        given += [m["places"] for word in fields.words(container, "args") if (m := _ARGUMENT.fullmatch(word))]
-        found |= {place for one in given for place in one.split(",") if place}
-    return found
+        values += [m["places"] for arg in fields.words(container, "args") if (m := _WATCH_ARGUMENT.fullmatch(arg))]
+        namespaces |= {namespace for value in values for namespace in value.split(",") if namespace}
+    return namespaces
 
 
-def _finding(case: Case, obj: Object, confidence: int, why: str, remedy: str, keeper: Workload | None) -> Finding:
+def _build_finding(
+    case: Case, obj: Object, confidence: int, reason: str, remedy: str, controller: Workload | None
+) -> Finding:
     kind, name = fields.text(obj, "kind"), fields.name(obj)
     return of_object(
         Cause.CUSTOM_RESOURCE_FAILED,
         obj,
         confidence=confidence,
-        summary=f"{kind} {name} has no status: nobody looks after it; {why}",
+        summary=f"{kind} {name} has no status: it is not being reconciled; {reason}",
         evidence=[
             citing.of_object(obj, "metadata.creationTimestamp"),
-            *([citing.of_object(keeper.object, "spec.replicas")] if keeper is not None else []),
+            *([citing.of_object(controller.object, "spec.replicas")] if controller is not None else []),
         ],
-        facts={"reason": why, "remedy": remedy},
+        facts={"reason": reason, "remedy": remedy},
         about=ties(case, obj).workloads,
     )

@@ -1,1 +1,1 @@
-"""Nodes and what Kubernetes itself consists of."""
+"""Analysers for nodes, the control plane and cluster controllers."""

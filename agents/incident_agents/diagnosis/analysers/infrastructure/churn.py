@@ -1,6 +1,7 @@
-"""A workload is rolled out every few minutes: some tool changes its template again and again.
+"""Workloads that roll out every few minutes because a tool keeps changing their pod template.
 
-Reloader notes what it restarted for (https://github.com/stakater/Reloader); others change an annotation or a variable.
+Reloader (https://github.com/stakater/Reloader) records which object triggered the restart. Other tools just change an
+annotation or an environment variable.
 """
 
 from __future__ import annotations
@@ -17,74 +18,77 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.revisions import RESTARTED, Revision
 from incident_commander.ports import Object
 
-_OFTEN = 4
-"""Revisions within an hour. People who try something out make some as well."""
-_SURE = 78
-_RESTART_MARKS = frozenset(f"annotation {key}" for key in RESTARTED)
+_MIN_REVISIONS = 4
+"""The minimum number of revisions within an hour. Fewer may come from manual experiments."""
+_CONFIDENCE = 78
+_RESTART_KEYS = frozenset(f"annotation {key}" for key in RESTARTED)
 _MAX_JITTER_SECONDS = 10
 _SOURCE = re.compile(r'"kind":"(?P<kind>\w+)"[^}]*?"name":"(?P<name>[^"]+)"|"name":"(?P<only>[^"]+)"')
 
 
 def restless(case: Case) -> Iterator[Finding]:
-    """One finding for each workload whose revisions differ in one and the same mark alone.
+    """Yield a finding for each workload whose recent revisions all change the same annotation or variable.
 
-    A tool writes a new value each time; who comes back to a former one has tried something, and taken it back.
+    A tool writes a new value each time. A repeated value indicates a manual change that was reverted.
     """
     for workload in case.workloads:
         recent = [r for r in workload.revisions if r.since is not None and case.fresh(r.since)]
-        marks = [_differing(new.template, old.template) for new, old in pairwise(recent)]
-        same = set.intersection(*marks) if len(recent) >= _OFTEN else set[str]()
-        anew = [mark for mark in same if len({_marks(r.template).get(mark) for r in recent}) == len(recent)]
-        anew = [mark for mark in anew if mark not in _RESTART_MARKS or _is_scheduled(recent, mark)]
-        if anew:
-            yield _finding(workload, min(anew), len(recent))
+        changes = [_diff_settings(new.template, old.template) for new, old in pairwise(recent)]
+        common = set.intersection(*changes) if len(recent) >= _MIN_REVISIONS else set[str]()
+        churning = [key for key in common if len({_get_settings(r.template).get(key) for r in recent}) == len(recent)]
+        churning = [key for key in churning if key not in _RESTART_KEYS or _is_scheduled(recent, key)]
+        if churning:
+            yield _build_finding(workload, min(churning), len(recent))
 
 
-def _is_scheduled(revisions: Sequence[Revision], mark: str) -> bool:
+def _is_scheduled(revisions: Sequence[Revision], key: str) -> bool:
     """Return True if restarts come at a fixed interval, as from a CronJob. Other restarts are taken to be manual."""
-    times = [r.since for r in revisions if r.since is not None and mark in _marks(r.template)]
+    times = [r.since for r in revisions if r.since is not None and key in _get_settings(r.template)]
     intervals = [(newer - older).total_seconds() for newer, older in pairwise(times)]
     return (
-        len(times) >= _OFTEN
+        len(times) >= _MIN_REVISIONS
         and min(intervals) >= 60 - _MAX_JITTER_SECONDS
         and max(intervals) - min(intervals) <= _MAX_JITTER_SECONDS
     )
 
 
-def _differing(new: Object, old: Object) -> set[str]:
-    """Annotations and variables with another value; nothing where the image was changed, which is a release."""
+def _diff_settings(new: Object, old: Object) -> set[str]:
+    """Return the annotations and variables that differ, or none if an image changed, which indicates a release."""
     images = [[fields.text(c, "image") for c in fields.items(t, "spec", "containers")] for t in (new, old)]
     if images[0] != images[1]:
         return set()
-    marks = [_marks(template) for template in (new, old)]
-    return {key for key in marks[0].keys() | marks[1].keys() if marks[0].get(key) != marks[1].get(key)}
+    settings = [_get_settings(template) for template in (new, old)]
+    return {key for key in settings[0].keys() | settings[1].keys() if settings[0].get(key) != settings[1].get(key)}
 
 
-def _marks(template: Object) -> dict[str, str]:
-    found = {f"annotation {k}": v for k, v in fields.strings(template, "metadata", "annotations").items()}
+def _get_settings(template: Object) -> dict[str, str]:
+    settings = {f"annotation {k}": v for k, v in fields.strings(template, "metadata", "annotations").items()}
     for container in fields.items(template, "spec", "containers"):
         for variable in fields.items(container, "env"):
-            found[f"variable {fields.text(variable, 'name')}"] = fields.text(variable, "value")
-    return found
+            settings[f"variable {fields.text(variable, 'name')}"] = fields.text(variable, "value")
+    return settings
 
 
-def _finding(workload: Workload, mark: str, times: int) -> Finding:
-    noted = _marks(workload.revisions[0].template).get(mark, "")
-    source = _SOURCE.search(noted)
-    named = (source["only"] or f"{source['kind']} {source['name']}") if source is not None else ""
-    tool = "Reloader" if re.search("reloader|stakater", mark, re.IGNORECASE) else "a tool"
-    why = f" whenever {named} changes" if named else ""
+def _build_finding(workload: Workload, key: str, rollouts: int) -> Finding:
+    value = _get_settings(workload.revisions[0].template).get(key, "")
+    source = _SOURCE.search(value)
+    trigger = (source["only"] or f"{source['kind']} {source['name']}") if source is not None else ""
+    tool = "Reloader" if re.search("reloader|stakater", key, re.IGNORECASE) else "a tool"
+    trigger_note = f" whenever {trigger} changes" if trigger else ""
     remedy = (
-        f"See who writes {named} every few minutes, and stop that; until then let {tool} pass {workload.name} over."
-        if named
-        else f"See who changes the {mark} of its template every few minutes, and stop that."
+        f"Find and stop whatever updates {trigger} every few minutes. Until then, exclude {workload.name} from "
+        f"automatic restarts by {tool}."
+        if trigger
+        else f"Find and stop whatever changes the {key} in the pod template every few minutes."
     )
     return of_workload(
         Cause.REMOVED_BY_CONTROLLER,
         workload,
-        confidence=_SURE,
-        summary=f"{tool} replaces the pods of {workload.ref}{why}: {times} rollouts within an hour, which differ in "
-        f"the {mark} alone",
+        confidence=_CONFIDENCE,
+        summary=(
+            f"{tool} replaces the pods of {workload.ref}{trigger_note}: {rollouts} rollouts within an hour differ "
+            f"only in the {key}"
+        ),
         evidence=[citing.of_object(workload.object, "metadata.generation")],
-        facts={"remover": tool, "reason": mark, "remedy": remedy},
+        facts={"remover": tool, "reason": key, "remedy": remedy},
     )

@@ -1,7 +1,7 @@
-"""A component of a node or of the control plane does not work: kubelet, runtime, kube-proxy, CNI, scheduler, etcd.
+"""Failing node and control plane components: kubelet, container runtime, kube-proxy, CNI, scheduler and etcd.
 
-Told by what systemd or the component's own pod says, by the reason and the message of the node's Ready condition,
-and by the words of the kubelet when it cannot talk to the runtime or the network plugin.
+The evidence is systemd status output, the component's pod, the node's Ready condition, and kubelet errors about the
+runtime or the network plugin.
 """
 
 from __future__ import annotations
@@ -58,34 +58,34 @@ _COMPONENTS = {
     Cause.CONTROL_PLANE_DOWN: ("kube-apiserver", "kube-controller-manager", "etcd"),
     Cause.NETWORK_PLUGIN_DOWN: ("flanneld", "calico-node"),
 }
-_UNITS = {name: cause for cause, names in _COMPONENTS.items() for name in names}
+_CAUSE_BY_UNIT = {name: cause for cause, names in _COMPONENTS.items() for name in names}
 _LABELS = ("component", "k8s-app", "app.kubernetes.io/name", "app")
-_ONLY_PODS = ("flannel", "kube-flannel", "cilium", "kube-router", "weave-net")
-_PODS = _UNITS | dict.fromkeys(_ONLY_PODS, Cause.NETWORK_PLUGIN_DOWN)
-_SAY = {
+_POD_ONLY_PLUGINS = ("flannel", "kube-flannel", "cilium", "kube-router", "weave-net")
+_CAUSE_BY_POD = _CAUSE_BY_UNIT | dict.fromkeys(_POD_ONLY_PLUGINS, Cause.NETWORK_PLUGIN_DOWN)
+_DISPLAY_NAMES = {
     Cause.KUBELET_DOWN: "the kubelet",
     Cause.CONTAINER_RUNTIME_DOWN: "the container runtime",
     Cause.KUBE_PROXY_DOWN: "kube-proxy",
     Cause.NETWORK_PLUGIN_DOWN: "the network plugin",
     Cause.SCHEDULER_DOWN: "the scheduler",
-    Cause.CONTROL_PLANE_DOWN: "a part of the control plane",
+    Cause.CONTROL_PLANE_DOWN: "a control plane component",
     Cause.NODE_CLOCK_SKEWED: "the clock",
 }
 _RUNTIME, _CNI = phrases("RuntimeDown"), phrases("PodNetworkDown")
-_CLOCKS = ("NTPProblem", "ClockSkew", "ClockUnsynchronised", "ClockNotSynchronised")
-_STALE = timedelta(seconds=40)
-"""Node leases are renewed every 10 s; the node controller gives a node up after 40 s (50 s since 1.32)."""
-_FEW = 3
-"""Nodes with a component, below which one without it says nothing."""
-_NEW = timedelta(minutes=10)
+_CLOCK_CONDITIONS = ("NTPProblem", "ClockSkew", "ClockUnsynchronised", "ClockNotSynchronised")
+_MAX_LEASE_LAG = timedelta(seconds=40)
+"""Node leases are renewed every 10 s. A node is marked unreachable after 40 s (50 s since Kubernetes 1.32)."""
+_MIN_PEER_NODES = 3
+"""A component must run on this many nodes before its absence from another node is significant."""
+_NODE_STARTUP_PERIOD = timedelta(minutes=10)
 
 
 @dataclass(frozen=True, slots=True)
-class _Sign:
+class _Signal:
     node: Object
     cause: Cause
     confidence: int
-    words: str
+    detail: str
     evidence: tuple[Citation, ...]
     remedy: str = ""
     component: str = ""
@@ -93,267 +93,306 @@ class _Sign:
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each node and component, of the surest sign, and for each controller that others wait for."""
-    found = (*_by_unit(case), *_by_pod(case), *_by_absence(case), *_by_words(case), *_by_lease(case), *_by_reach(case))
-    for signs in grouped(found, lambda sign: (fields.name(sign.node), sign.cause)).values():
-        yield _finding(case, sorted(signs, key=lambda sign: -sign.confidence))
+    """Yield a finding for each failing component on each node, and for each controller that blocks other objects."""
+    signals = (
+        *_check_systemd_units(case),
+        *_check_component_pods(case),
+        *_check_missing_pods(case),
+        *_check_kubelet_messages(case),
+        *_check_leases(case),
+        *_check_connectivity(case),
+    )
+    for group in grouped(signals, lambda signal: (fields.name(signal.node), signal.cause)).values():
+        yield _build_finding(case, sorted(group, key=lambda signal: -signal.confidence))
     yield from awaited_in_vain(case)
 
 
-def _finding(case: Case, signs: list[_Sign]) -> Finding:
-    top = signs[0]
-    node, name = top.node, fields.name(top.node)
-    facts = {"node": name, "reason": top.words}
-    odd = _differs(case, node) if top.cause is Cause.NETWORK_PLUGIN_DOWN else ""
-    if odd:
+def _build_finding(case: Case, signals: list[_Signal]) -> Finding:
+    strongest = signals[0]
+    node, name = strongest.node, fields.name(strongest.node)
+    facts = {"node": name, "reason": strongest.detail}
+    kernel_note = _describe_old_kernel(case, node) if strongest.cause is Cause.NETWORK_PLUGIN_DOWN else ""
+    if kernel_note:
         facts["remedy"] = (
-            f"Give {name} the operating system of the others: an old kernel lacks what network plugins need."
+            f"Upgrade {name} to the other nodes' OS image: old kernels lack features that network plugins need."
         )
-    if _UNSET.search(top.words):
+    if _CNI_UNINITIALISED.search(strongest.detail):
         facts["remedy"] = Remedy(
-            explanation=f"No network plugin has set itself up on {name}:",
-            action="install one (Calico, Cilium, Flannel), or see why its pod there does not run: it "
-            "writes /etc/cni/net.d.",
+            explanation=f"No network plugin is configured on {name}.",
+            action=(
+                "Install one (Calico, Cilium, Flannel), or check why its pod, which writes /etc/cni/net.d, is not "
+                "running on the node."
+            ),
         )
-    if top.remedy:
-        facts["remedy"] = top.remedy
-    if top.cause is Cause.CONTROL_PLANE_DOWN:
-        facts["component"] = top.component
+    if strongest.remedy:
+        facts["remedy"] = strongest.remedy
+    if strongest.cause is Cause.CONTROL_PLANE_DOWN:
+        facts["component"] = strongest.component
     finding = of_object(
-        top.cause,
+        strongest.cause,
         node,
-        confidence=min(97, top.confidence + (2 if len(signs) > 1 else 0)),
-        summary=f"{_SAY[top.cause]} on node {name} does not work: {top.words}{odd}",
-        evidence=dict.fromkeys(c for s in signs for c in s.evidence),
+        confidence=min(97, strongest.confidence + (2 if len(signals) > 1 else 0)),
+        summary=f"{_DISPLAY_NAMES[strongest.cause]} on node {name} is failing: {strongest.detail}{kernel_note}",
+        evidence=dict.fromkeys(c for s in signals for c in s.evidence),
         facts=facts,
-        about=touched(case, node) if top.cause is not Cause.SCHEDULER_DOWN else (),
+        about=touched(case, node) if strongest.cause is not Cause.SCHEDULER_DOWN else (),
     )
-    return replace(finding, depends_on=_asked(case, top.cause))
+    return replace(finding, depends_on=_find_dependencies(case, strongest.cause))
 
 
-_UNSET = re.compile(r"NetworkPluginNotReady|cni (?:plugin not|config un)initialized", re.IGNORECASE)
-"""What containerd and CRI-O say while there is no configuration: https://github.com/containerd/go-cni/blob/main/errors.go"""
+_CNI_UNINITIALISED = re.compile(r"NetworkPluginNotReady|cni (?:plugin not|config un)initialized", re.IGNORECASE)
+"""Reported by containerd and CRI-O when there is no CNI configuration:
+https://github.com/containerd/go-cni/blob/main/errors.go
+"""
 
 
 @once
-def _asked(case: Case, cause: Cause) -> frozenset[str]:
-    """Whom a component of that kind asks: Calico's agents get all they know from Typha."""
-    own = (w for w in case.workloads if any(_PODS.get(_component(pod)) is cause for pod in w.living))
-    return frozenset(ref for workload in own for ref in calls(case)[workload.ref])
+def _find_dependencies(case: Case, cause: Cause) -> frozenset[str]:
+    """Return references to the workloads that the component calls, such as Typha for calico-node."""
+    workloads = (
+        w for w in case.workloads if any(_CAUSE_BY_POD.get(_get_component_name(pod)) is cause for pod in w.living)
+    )
+    return frozenset(ref for workload in workloads for ref in calls(case)[workload.ref])
 
 
-def _differs(case: Case, node: Object) -> str:
-    """Its kernel, where that is older by a major version than those of all others."""
+def _describe_old_kernel(case: Case, node: Object) -> str:
+    """Return a summary suffix if the node's kernel has a lower major version than all other nodes, otherwise ""."""
     kernels = {
         fields.name(n): fields.text(n, "status", "nodeInfo", "kernelVersion") for n in case.evidence.of(kinds.NODE)
     }
-    own = kernels.pop(fields.name(node), "")
+    node_kernel = kernels.pop(fields.name(node), "")
     others = [kernel for kernel in kernels.values() if kernel]
-    if not own or not others or not all(_major(own) < _major(other) for other in others):
+    if (
+        not node_kernel
+        or not others
+        or not all(_parse_major_version(node_kernel) < _parse_major_version(other) for other in others)
+    ):
         return ""
-    system = fields.text(node, "status", "nodeInfo", "osImage")
-    return f"; it alone runs {system} with kernel {own}, the others have {others[0]}"
+    os_image = fields.text(node, "status", "nodeInfo", "osImage")
+    return f"; only this node runs {os_image} with kernel {node_kernel}, while the others run {others[0]}"
 
 
-def _major(kernel: str) -> int:
+def _parse_major_version(kernel: str) -> int:
     number = kernel.partition(".")[0]
     return int(number) if number.isdecimal() else 0
 
 
-def _by_unit(case: Case) -> Iterator[_Sign]:
+def _check_systemd_units(case: Case) -> Iterator[_Signal]:
     for unit in stopped(case):
-        cause = _UNITS.get(unit.name)
+        cause = _CAUSE_BY_UNIT.get(unit.name)
         if cause is not None:
             service = f"{unit.name}.service"
-            yield _Sign(unit.node, cause, 95, f"{service} is {unit.state}", unit.cited, component=service)
+            yield _Signal(unit.node, cause, 95, f"{service} is {unit.state}", unit.cited, component=service)
 
 
-def _by_pod(case: Case) -> Iterator[_Sign]:
-    """Components that run as pods. A recording may know of them no more than name and node."""
+def _check_component_pods(case: Case) -> Iterator[_Signal]:
+    """Yield a signal for each unhealthy component pod. A bundle may contain little beyond its name and node."""
     for pod in case.evidence.of(kinds.POD):
-        cause = _PODS.get(_component(pod))
-        if cause is None or pods.terminating(pod) or not (troubles := pods.troubles(pod)):
+        cause = _CAUSE_BY_POD.get(_get_component_name(pod))
+        if cause is None or pods.terminating(pod) or not (problems := pods.troubles(pod)):
             continue
         node = case.find(kinds.NODE, "", fields.text(pod, "spec", "nodeName"))
-        if node is not None and not _silent(node, troubles):
+        if node is not None and not _is_status_unknown(node, problems):
             state = citing.of_object(pod, "status.containerStatuses")
-            said, remedy = _own_words(case, pod)
-            node = _with_address(case, said.value) or node if said is not None else node
-            words = f"{fields.name(pod)}: {gist(said.value) if said is not None else troubles[0].reason}"
-            yield _Sign(
-                node, cause, 88, words, (state, said) if said is not None else (state,), remedy, fields.name(pod)
+            error, remedy = _find_known_error(case, pod)
+            node = _find_bgp_peer(case, error.value) or node if error is not None else node
+            detail = f"{fields.name(pod)}: {gist(error.value) if error is not None else problems[0].reason}"
+            yield _Signal(
+                node, cause, 88, detail, (state, error) if error is not None else (state,), remedy, fields.name(pod)
             )
 
 
-def _silent(node: Object, troubles: Sequence[pods.Trouble]) -> bool:
-    """Whether nobody has heard of a node: then its pods are called not ready, however they are."""
-    unheard = fields.text(fields.condition(node, "Ready"), "status") == "Unknown"
-    return unheard and all(trouble.reason == "NotReady" for trouble in troubles)
+def _is_status_unknown(node: Object, problems: Sequence[pods.Trouble]) -> bool:
+    """Return True if a pod is NotReady only because its node stopped reporting, so its real state is unknown."""
+    unreachable = fields.text(fields.condition(node, "Ready"), "status") == "Unknown"
+    return unreachable and all(problem.reason == "NotReady" for problem in problems)
 
 
 _PEER = re.compile(r"BGP not established with (?P<address>[\d.]{7,15})(?![\d.,])")
 
 
-def _with_address(case: Case, said: str) -> Object | None:
-    """The node that the network plugins of others do not reach, where they name one alone."""
-    found = _PEER.search(said)
-    if found is None:
+def _find_bgp_peer(case: Case, message: str) -> Object | None:
+    """Return the node that a Calico error names as its only unreachable BGP peer, or None."""
+    match = _PEER.search(message)
+    if match is None:
         return None
     for node in case.evidence.of(kinds.NODE):
-        marks = fields.strings(node, "metadata", "annotations")
-        if marks.get("projectcalico.org/IPv4Address", "").partition("/")[0] == found["address"]:
+        annotations = fields.strings(node, "metadata", "annotations")
+        if annotations.get("projectcalico.org/IPv4Address", "").partition("/")[0] == match["address"]:
             return node
     return None
 
 
-def _own_words(case: Case, pod: Object) -> tuple[Citation | None, str]:
-    """What its probes or its log say that is known to have a remedy; and that."""
-    cited = [citing.of_event(event) for event in case.events(pod) if event.get("type") == "Warning"]
+def _find_known_error(case: Case, pod: Object) -> tuple[Citation | None, str]:
+    """Return the citation and remedy of the first known error in the pod's Warning events or logs."""
+    citations = [citing.of_event(event) for event in case.events(pod) if event.get("type") == "Warning"]
     for log in case.logs(pod):
-        listened = case.listen(log)
-        cited += [citing.of_log(log, remark.line) for remark in reversed(listened.remarks) if _complains(remark.line)]
-    told = ((one, advice_about(one.value).get("remedy", "")) for one in cited)
-    return next(((one, remedy) for one, remedy in told if remedy), (None, ""))
+        transcript = case.listen(log)
+        citations += [
+            citing.of_log(log, entry.line) for entry in reversed(transcript.remarks) if _is_warning_or_worse(entry.line)
+        ]
+    candidates = ((citation, advice_about(citation.value).get("remedy", "")) for citation in citations)
+    return next(((citation, remedy) for citation, remedy in candidates if remedy), (None, ""))
 
 
-def _complains(line: str) -> bool:
+def _is_warning_or_worse(line: str) -> bool:
     return level_in(line) >= Level.WARN
 
 
-def _component(pod: Object) -> str:
-    """Which component a pod is, or empty."""
+def _get_component_name(pod: Object) -> str:
+    """Return the name of the cluster component that the pod runs, or ""."""
     if fields.namespace(pod) not in ("kube-system", "kube-flannel", "calico-system"):
         return ""
     labels = fields.strings(pod, "metadata", "labels")
-    return next((labels[key] for key in _LABELS if labels.get(key) in _PODS), "")
+    return next((labels[key] for key in _LABELS if labels.get(key) in _CAUSE_BY_POD), "")
 
 
-_OF_EVERY_NODE = (Cause.KUBE_PROXY_DOWN, Cause.NETWORK_PLUGIN_DOWN)
+_PER_NODE_CAUSES = (Cause.KUBE_PROXY_DOWN, Cause.NETWORK_PLUGIN_DOWN)
 
 
-def _by_absence(case: Case) -> Iterator[_Sign]:
-    """A component that has a pod on every node but one: that node is left out, and no pod fails."""
+def _check_missing_pods(case: Case) -> Iterator[_Signal]:
+    """Yield a signal for each node that lacks a kube-proxy or CNI pod that the other nodes have."""
     nodes = case.evidence.of(kinds.NODE)
     systems = {fields.name(n): fields.text(n, "metadata", "labels", "kubernetes.io/os") for n in nodes}
-    found: dict[str, set[str]] = {}
-    gone: dict[tuple[str, str], Object] = {}
+    nodes_by_component: dict[str, set[str]] = {}
+    evicted: dict[tuple[str, str], Object] = {}
     for pod in case.evidence.of(kinds.POD):
-        if (name := _component(pod)) and _PODS[name] in _OF_EVERY_NODE:
+        if (name := _get_component_name(pod)) and _CAUSE_BY_POD[name] in _PER_NODE_CAUSES:
             if fields.text(pod, "status", "reason") == "Evicted":
-                gone[name, fields.text(pod, "spec", "nodeName")] = pod
+                evicted[name, fields.text(pod, "spec", "nodeName")] = pod
             else:
-                found.setdefault(name, set()).add(fields.text(pod, "spec", "nodeName"))
-    for (name, place), pod in gone.items():
-        node = case.find(kinds.NODE, "", place) if place not in found.get(name, ()) else None
-        if node is not None and len(found.get(name, ())) >= _FEW:
-            words = f"its pod {fields.name(pod)} was evicted and not made again, so its rules are as old as that"
+                nodes_by_component.setdefault(name, set()).add(fields.text(pod, "spec", "nodeName"))
+    for (name, node_name), pod in evicted.items():
+        node = case.find(kinds.NODE, "", node_name) if node_name not in nodes_by_component.get(name, ()) else None
+        if node is not None and len(nodes_by_component.get(name, ())) >= _MIN_PEER_NODES:
+            detail = f"its pod {fields.name(pod)} was evicted and not recreated, so its network rules are stale"
             remedy = (
-                f"Delete it, and it is made anew: kubectl delete pod {fields.name(pod)} -n {fields.namespace(pod)}. "
-                "priorityClassName: system-node-critical keeps it there."
+                f"Delete the evicted pod so that it is recreated: kubectl delete pod {fields.name(pod)} -n "
+                f"{fields.namespace(pod)}. Set priorityClassName: system-node-critical to prevent eviction."
             )
-            yield _Sign(node, _PODS[name], 88, words, (citing.of_object(pod, "status.reason"),), remedy)
-            found[name].add(place)
-    for name, places in found.items():
-        having = places & systems.keys()
-        alike = {systems[node] for node in having}
-        without = [n for n in nodes if fields.name(n) not in places and systems[fields.name(n)] in alike]
-        if len(having) >= _FEW and len(without) == 1 and _settled(case, without[0]):
-            words = f"no pod of {name} is there, as on the {len(having)} other nodes"
-            yield _Sign(without[0], _PODS[name], 84, words, (citing.of_object(without[0], "metadata.labels"),))
+            yield _Signal(node, _CAUSE_BY_POD[name], 88, detail, (citing.of_object(pod, "status.reason"),), remedy)
+            nodes_by_component[name].add(node_name)
+    for name, node_names in nodes_by_component.items():
+        covered = node_names & systems.keys()
+        covered_systems = {systems[node] for node in covered}
+        uncovered = [
+            n for n in nodes if fields.name(n) not in node_names and systems[fields.name(n)] in covered_systems
+        ]
+        if len(covered) >= _MIN_PEER_NODES and len(uncovered) == 1 and _is_established(case, uncovered[0]):
+            detail = f"the node has no {name} pod, unlike the {len(covered)} other nodes"
+            yield _Signal(
+                uncovered[0], _CAUSE_BY_POD[name], 84, detail, (citing.of_object(uncovered[0], "metadata.labels"),)
+            )
 
 
-def _settled(case: Case, node: Object) -> bool:
-    """Whether a node is ready, and not so new that its pods are still to come."""
+def _is_established(case: Case, node: Object) -> bool:
+    """Return True if the node is ready and old enough for its DaemonSet pods to have started."""
     joined = fields.created(node)
     ready = fields.condition(node, "Ready").get("status") == "True"
-    return ready and (joined is None or case.now - joined > _NEW)
+    return ready and (joined is None or case.now - joined > _NODE_STARTUP_PERIOD)
 
 
-def _by_words(case: Case) -> Iterator[_Sign]:
-    """What the kubelet says about runtime, network plugin and clock, on nodes that are not well now."""
+def _check_kubelet_messages(case: Case) -> Iterator[_Signal]:
+    """Yield signals for runtime, network plugin and clock errors in node conditions and kubelet events."""
     for node in known(case):
         conditions = fields.items(node, "status", "conditions")
         for n, condition in enumerate(conditions):
-            if condition.get("type") in _CLOCKS and condition.get("status") == "True":
+            if condition.get("type") in _CLOCK_CONDITIONS and condition.get("status") == "True":
                 cited = (citing.of_object(node, f"status.conditions[{n}].status"),)
-                yield _Sign(node, Cause.NODE_CLOCK_SKEWED, 84, str(condition.get("type")), cited)
+                yield _Signal(node, Cause.NODE_CLOCK_SKEWED, 84, str(condition.get("type")), cited)
         ready = fields.condition(node, "Ready")
-        broken = bool(ready) and ready.get("status") != "True"
-        said = [(fields.text(e, "message"), citing.of_event(e)) for e in _words(case, node)]
-        if broken and fields.text(ready, "message"):
-            at = conditions.index(ready)
-            said.insert(0, (fields.text(ready, "message"), citing.of_object(node, f"status.conditions[{at}].message")))
+        not_ready = bool(ready) and ready.get("status") != "True"
+        messages = [(fields.text(e, "message"), citing.of_event(e)) for e in _iter_kubelet_warnings(case, node)]
+        if not_ready and fields.text(ready, "message"):
+            index = conditions.index(ready)
+            messages.insert(
+                0, (fields.text(ready, "message"), citing.of_object(node, f"status.conditions[{index}].message"))
+            )
         for cause, pattern in ((Cause.CONTAINER_RUNTIME_DOWN, _RUNTIME), (Cause.NETWORK_PLUGIN_DOWN, _CNI)):
-            found = [(text, cited) for text, cited in said if pattern.search(text)]
-            unread = not ready and not conditions
-            if found and (broken or unread or len(found) > 1):
-                failure = next(filter(None, (sandbox_failure(text, fields.name(node)) for text, _ in found)), None)
-                words = failure.words if failure is not None else clean_line(found[0][0])[:200]
+            matches = [(text, cited) for text, cited in messages if pattern.search(text)]
+            no_status = not ready and not conditions
+            if matches and (not_ready or no_status or len(matches) > 1):
+                failure = next(filter(None, (sandbox_failure(text, fields.name(node)) for text, _ in matches)), None)
+                detail = failure.words if failure is not None else clean_line(matches[0][0])[:200]
                 remedy = failure.remedy if failure is not None else ""
-                own, helps = _of_plugin(case, node) if cause is Cause.NETWORK_PLUGIN_DOWN else (None, "")
-                if cause is Cause.NETWORK_PLUGIN_DOWN and _UNSET.search(words) and _without_plugin(case):
-                    words, remedy = f"{words}; no network plugin runs in this cluster", _INSTALL
-                if own is not None:
-                    words, remedy = f"{words}; its own pod says: {gist(own.value, 200)}", helps
-                sure = 92 if broken else 82 if unread else 70
-                yield _Sign(node, cause, sure, words, tuple(c for _, c in found[:4]), remedy)
+                plugin_error, plugin_remedy = (
+                    _find_plugin_error(case, node) if cause is Cause.NETWORK_PLUGIN_DOWN else (None, "")
+                )
+                if cause is Cause.NETWORK_PLUGIN_DOWN and _CNI_UNINITIALISED.search(detail) and _has_no_plugin(case):
+                    detail, remedy = f"{detail}; no network plugin runs in this cluster", _INSTALL_PLUGIN_REMEDY
+                if plugin_error is not None:
+                    detail, remedy = (
+                        f"{detail}; the plugin's pod reports: {gist(plugin_error.value, 200)}",
+                        plugin_remedy,
+                    )
+                confidence = 92 if not_ready else 82 if no_status else 70
+                yield _Signal(node, cause, confidence, detail, tuple(c for _, c in matches[:4]), remedy)
 
 
-_SEVERAL = 3
-"""Pods that have to do with one node when they reach nobody, or are not reached; or nodes in all."""
+_MIN_FAILING_PODS = 3
+"""The minimum number of pods with failing connections. The cluster must also have more nodes than this."""
 
 
-def _by_reach(case: Case) -> Iterator[_Sign]:
-    """A node that is at one end of every connection that fails, while the others reach each other."""
-    places = {fields.name(pod): fields.text(pod, "spec", "nodeName") for pod in case.evidence.of(kinds.POD)}
-    at = {fields.text(pod, "status", "podIP"): places[fields.name(pod)] for pod in case.evidence.of(kinds.POD)}
+def _check_connectivity(case: Case) -> Iterator[_Signal]:
+    """Yield a signal if a single node is at one end of every failing connection."""
+    node_by_pod = {fields.name(pod): fields.text(pod, "spec", "nodeName") for pod in case.evidence.of(kinds.POD)}
+    node_by_ip = {
+        fields.text(pod, "status", "podIP"): node_by_pod[fields.name(pod)] for pod in case.evidence.of(kinds.POD)
+    }
     failed: dict[tuple[str, str], tuple[set[str], Complaint]] = {}
     for workload in case.workloads:
-        for said in case.complaints[workload.ref]:
-            host = said.address.host
-            known = host in at or case.service_at(said.address, workload.namespace) is not None
-            if said.at >= LATELY and known:
-                ends = {places.get(said.log.pod, ""), at.get(host, "")} - {""}
-                failed.setdefault((said.log.pod, host), (ends, said))
-    shared = set.intersection(*(ends for ends, _ in failed.values())) if len(failed) >= _SEVERAL else set()
+        for error in case.complaints[workload.ref]:
+            host = error.address.host
+            is_internal = host in node_by_ip or case.service_at(error.address, workload.namespace) is not None
+            if error.at >= LATELY and is_internal:
+                ends = {node_by_pod.get(error.log.pod, ""), node_by_ip.get(host, "")} - {""}
+                failed.setdefault((error.log.pod, host), (ends, error))
+    shared = set.intersection(*(ends for ends, _ in failed.values())) if len(failed) >= _MIN_FAILING_PODS else set()
     node = case.find(kinds.NODE, "", next(iter(shared))) if len(shared) == 1 else None
-    if node is None or len({pod for pod, _ in failed}) < _SEVERAL or len({*places.values()}) <= _SEVERAL:
+    if (
+        node is None
+        or len({pod for pod, _ in failed}) < _MIN_FAILING_PODS
+        or len({*node_by_pod.values()}) <= _MIN_FAILING_PODS
+    ):
         return
     name = fields.name(node)
-    told = tuple(citing.of_log(said.log, said.line) for _, said in [*failed.values()][:4])
-    words = "its pods and those of other nodes do not reach each other, while all other nodes do"
-    remedy = f"Take {name} out of use (kubectl cordon {name}, then delete its pods), and have it replaced or rebooted."
-    yield _Sign(node, Cause.NETWORK_PLUGIN_DOWN, 84, words, told, remedy)
+    citations = tuple(citing.of_log(error.log, error.line) for _, error in [*failed.values()][:4])
+    detail = "pod traffic fails between this node and the others, but not among the others"
+    remedy = f"Take {name} out of service (kubectl cordon {name}, then delete its pods), and reboot or replace it."
+    yield _Signal(node, Cause.NETWORK_PLUGIN_DOWN, 84, detail, citations, remedy)
 
 
 _PLUGINS = re.compile(r"flannel|calico|cilium|weave|canal|antrea|kube-router|kindnet|aws-node|ovn", re.IGNORECASE)
 
 
-_INSTALL = (
-    "Install a network plugin (Flannel, Calico, Cilium) for the range that the cluster was made with "
-    "(--pod-network-cidr); nodes are ready once it runs."
+_INSTALL_PLUGIN_REMEDY = (
+    "Install a network plugin (Flannel, Calico, Cilium) configured for the cluster's --pod-network-cidr. Nodes "
+    "become ready once it runs."
 )
 
 
-def _without_plugin(case: Case) -> bool:
-    """Whether all of the system's pods were read, and none is one's.
+def _has_no_plugin(case: Case) -> bool:
+    """Return True if all pods, including kube-system, were collected and none is a network plugin.
 
     https://kubernetes.io/docs/setup/production-environment/tools/kubeadm/create-cluster-kubeadm/#pod-network
     """
     system = [w for w in case.workloads if w.namespace == "kube-system"]
-    there = any(_PLUGINS.search(f"{w.namespace} {w.name} {w.image}") for w in case.workloads)
-    return all_read(case.evidence, kinds.POD) and bool(system) and not there
+    has_plugin = any(_PLUGINS.search(f"{w.namespace} {w.name} {w.image}") for w in case.workloads)
+    return all_read(case.evidence, kinds.POD) and bool(system) and not has_plugin
 
 
-def _of_plugin(case: Case, node: Object) -> tuple[Citation | None, str]:
-    """Why the plugin's pod on the node is not well, else one of another node: the cause is mostly the same."""
-    sick = [pod for workload, pod in case.sick if _PLUGINS.search(f"{workload.namespace} {workload.name}")]
-    sick.sort(key=lambda pod: fields.text(pod, "spec", "nodeName") != fields.name(node))
-    return next((own for pod in sick if (own := _own_words(case, pod))[1]), (None, ""))
+def _find_plugin_error(case: Case, node: Object) -> tuple[Citation | None, str]:
+    """Return the citation and remedy of a known error in an unhealthy network plugin pod.
+
+    The pod on this node is preferred. Pods on other nodes usually fail for the same reason.
+    """
+    unhealthy = [pod for workload, pod in case.sick if _PLUGINS.search(f"{workload.namespace} {workload.name}")]
+    unhealthy.sort(key=lambda pod: fields.text(pod, "spec", "nodeName") != fields.name(node))
+    return next((error for pod in unhealthy if (error := _find_known_error(case, pod))[1]), (None, ""))
 
 
-def _words(case: Case, node: Object) -> Iterator[Object]:
-    """Warnings about the node, and about those of its pods that are still waiting to start."""
+def _iter_kubelet_warnings(case: Case, node: Object) -> Iterator[Object]:
+    """Yield kubelet warnings about the node and its pending pods."""
     if fields.condition(node, "Ready").get("status") != "True":
         yield from case.events(node, "ContainerGCFailed", "ImageGCFailed", "KubeletNotReady")
     for pod in on_node(case, node):
@@ -361,19 +400,21 @@ def _words(case: Case, node: Object) -> Iterator[Object]:
             yield from case.events(pod, "FailedCreatePodSandBox", "FailedKillPod")[:1]
 
 
-def _by_lease(case: Case) -> Iterator[_Sign]:
-    """A kubelet that stopped to renew its lease, before the node controller has noticed."""
+def _check_leases(case: Case) -> Iterator[_Signal]:
+    """Yield a signal for each kubelet that stopped renewing its lease while its node is still marked Ready."""
     renewed: dict[str, tuple[datetime, Object]] = {}
     for lease in case.evidence.of(kinds.LEASE):
-        at = fields.moment(lease, "spec", "renewTime")
-        if fields.namespace(lease) == "kube-node-lease" and at is not None:
-            renewed[fields.name(lease)] = (at, lease)
-    newest = max((at for at, _ in renewed.values()), default=None)
+        renewed_at = fields.moment(lease, "spec", "renewTime")
+        if fields.namespace(lease) == "kube-node-lease" and renewed_at is not None:
+            renewed[fields.name(lease)] = (renewed_at, lease)
+    newest = max((renewed_at for renewed_at, _ in renewed.values()), default=None)
     for node in case.evidence.of(kinds.NODE):
-        own = renewed.get(fields.name(node))
-        if own is None or newest is None or newest - own[0] < _STALE:
+        renewal = renewed.get(fields.name(node))
+        if renewal is None or newest is None or newest - renewal[0] < _MAX_LEASE_LAG:
             continue
-        # Of a lost node it is not told whether its kubelet, machine or network is gone.
+        # For a node that is not ready, a stale lease does not distinguish kubelet, machine and network failures.
         if fields.condition(node, "Ready").get("status") == "True":
-            words = f"its lease was last renewed {int((newest - own[0]).total_seconds())} s before those of other nodes"
-            yield _Sign(node, Cause.KUBELET_DOWN, 70, words, (citing.of_object(own[1], "spec.renewTime"),))
+            detail = (
+                f"its lease was last renewed {int((newest - renewal[0]).total_seconds())} s before those of other nodes"
+            )
+            yield _Signal(node, Cause.KUBELET_DOWN, 70, detail, (citing.of_object(renewal[1], "spec.renewTime"),))

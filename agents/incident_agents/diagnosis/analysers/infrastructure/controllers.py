@@ -1,4 +1,4 @@
-"""Nodes, volumes, load balancers or figures are waited for: what keeps the controller that is to bring them?"""
+"""Failing controllers that should provide the nodes, volumes, load balancers or metrics that objects wait for."""
 
 from __future__ import annotations
 
@@ -33,59 +33,61 @@ from incident_commander.evidence.mounts import of_environment, of_volume
 from incident_commander.evidence.owners import claims_of
 from incident_commander.ports import Object
 
-_SURE, _NEW, _UNFELT = 93, 86, 70
-"""Where pods wait for it, where somebody has just asked for it, and where nobody misses it yet."""
-_PATIENCE, _LATELY_MADE = timedelta(minutes=3), timedelta(days=3)
+_IMPACT_CONFIDENCE, _NEW, _NO_IMPACT_CONFIDENCE = 93, 86, 70
+"""Confidence levels: pods are blocked; the waiting object is new; there is no visible impact."""
+_GRACE_PERIOD, _MAX_NEW_OBJECT_AGE = timedelta(minutes=3), timedelta(days=3)
 _OFTEN = 3
-"""Where nobody misses anything yet."""
-_LONGEST = 2000
+"""How often an error must be logged if no workload is blocked."""
+_MAX_MESSAGE_LENGTH = 2000
 _PROVISIONERS = ("volume.kubernetes.io/storage-provisioner", "volume.beta.kubernetes.io/storage-provisioner")
-_PASSING = re.compile(
+_IGNORED_ERRORS = re.compile(
     r"the object has been modified|context canceled|leader election|is forbidden: User", re.IGNORECASE
 )
-"""What the next attempt mends, or what ``permissions`` tells."""
+"""Errors that a retry resolves or that the ``permissions`` analyser reports."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Wait:
-    """``key``: of who is responsible. ``felt``: the workloads that cannot go on without it."""
+    """An object waiting for the controller identified by ``key``, and the workloads blocked as a result."""
 
     key: str
-    what: str
+    label: str
     about: tuple[str, ...]
-    felt: tuple[Workload, ...] = ()
+    blocked: tuple[Workload, ...] = ()
     new: bool = False
 
 
 def awaited_in_vain(case: Case) -> Iterator[Finding]:
-    """One finding for each controller that others wait for, and that says why it cannot do its work."""
-    for key, waits in grouped(_waits(case), lambda wait: wait.key).items():
-        those = responsible(case, key)
-        if those and all(fields.integer(w.object, "spec", "replicas") == 0 for w in those):
-            yield _switched_off(those[0], waits)
+    """Yield a finding for each controller that objects wait for and that is scaled to zero or logs a known error."""
+    for key, waits in grouped(_find_waits(case), lambda wait: wait.key).items():
+        controllers = responsible(case, key)
+        if controllers and all(fields.integer(w.object, "spec", "replicas") == 0 for w in controllers):
+            yield _build_scaled_to_zero_finding(controllers[0], waits)
             continue
-        often = 1 if any(wait.felt for wait in waits) else _OFTEN
-        told = ((w, said) for w in those if (said := _complaint(case, w, often)) is not None)
-        if (found := next(told, None)) is not None:
-            yield _finding(case, *found, waits)
+        min_count = 1 if any(wait.blocked for wait in waits) else _OFTEN
+        failures = (
+            (w, error) for w in controllers if (error := _find_controller_error(case, w, min_count)) is not None
+        )
+        if (failure := next(failures, None)) is not None:
+            yield _build_finding(case, *failure, waits)
 
 
-def _waits(case: Case) -> Iterator[_Wait]:
-    stuck = [(w, pod) for w, pod in case.sick if pods.phase(pod) == "Pending"]
-    unplaced = tuple({w.ref: w for w, pod in stuck if not fields.text(pod, "spec", "nodeName")}.values())
+def _find_waits(case: Case) -> Iterator[_Wait]:
+    pending = [(w, pod) for w, pod in case.sick if pods.phase(pod) == "Pending"]
+    unscheduled = tuple({w.ref: w for w, pod in pending if not fields.text(pod, "spec", "nodeName")}.values())
     for node in case.evidence.of(kinds.NODE):
-        if (key := awaited(node)) and _late(case, node):
+        if (key := awaited(node)) and _is_overdue(case, node):
             yield _Wait(
-                CLOUD if "cloudprovider" in key else key, f"node {fields.name(node)}", (reference(node),), unplaced
+                CLOUD if "cloudprovider" in key else key, f"node {fields.name(node)}", (reference(node),), unscheduled
             )
-    if unplaced:
-        yield _Wait(AUTOSCALER, f"a node for {unplaced[0].short}", (), unplaced)
-    yield from _volumes(case, stuck)
+    if unscheduled:
+        yield _Wait(AUTOSCALER, f"a node for {unscheduled[0].short}", (), unscheduled)
+    yield from _find_volume_waits(case, pending)
     for service in case.evidence.of(kinds.SERVICE):
-        served = fields.items(service, "status", "loadBalancer", "ingress")
-        if fields.text(service, "spec", "type") == "LoadBalancer" and not served and _late(case, service):
+        addresses = fields.items(service, "status", "loadBalancer", "ingress")
+        if fields.text(service, "spec", "type") == "LoadBalancer" and not addresses and _is_overdue(case, service):
             key = fields.text(service, "spec", "loadBalancerClass") or BALANCER
-            new = not _late(case, service, _LATELY_MADE)
+            new = not _is_overdue(case, service, _MAX_NEW_OBJECT_AGE)
             yield _Wait(key, f"Service {fields.name(service)}", (reference(service),), new=new)
     for ingress in case.evidence.of(kinds.INGRESS)[:1]:
         yield _Wait("external-dns", f"the DNS record of Ingress {fields.name(ingress)}", (reference(ingress),))
@@ -94,116 +96,119 @@ def _waits(case: Case) -> Iterator[_Wait]:
             yield _Wait(METRICS, f"HorizontalPodAutoscaler {fields.name(hpa)}", (reference(hpa),))
 
 
-def _volumes(case: Case, stuck: Sequence[tuple[Workload, Object]]) -> Iterator[_Wait]:
-    """Claims without a volume, and volumes that are not attached, of pods that wait for them."""
-    classes = {fields.name(one): fields.text(one, "provisioner") for one in case.evidence.of(kinds.STORAGE_CLASS)}
-    for workload, pod in stuck:
-        place = fields.namespace(pod)
+def _find_volume_waits(case: Case, pending: Sequence[tuple[Workload, Object]]) -> Iterator[_Wait]:
+    """Yield a wait for each unbound claim or unattached volume of a pending pod."""
+    classes = {
+        fields.name(storage_class): fields.text(storage_class, "provisioner")
+        for storage_class in case.evidence.of(kinds.STORAGE_CLASS)
+    }
+    for workload, pod in pending:
+        namespace = fields.namespace(pod)
         attached = not case.events(pod, "FailedAttachVolume")
         for name in claims_of(pod):
-            claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, place, name)
+            claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, name)
             if claim is None or (attached and fields.text(claim, "status", "phase") != "Pending"):
                 continue
-            noted = fields.strings(claim, "metadata", "annotations")
-            made_by = next((noted[key] for key in _PROVISIONERS if key in noted), "")
-            if key := made_by or classes.get(fields.text(claim, "spec", "storageClassName"), ""):
+            annotations = fields.strings(claim, "metadata", "annotations")
+            provisioner = next((annotations[key] for key in _PROVISIONERS if key in annotations), "")
+            if key := provisioner or classes.get(fields.text(claim, "spec", "storageClassName"), ""):
                 yield _Wait(key, f"claim {name}", (reference(claim),), (workload,))
 
 
-def _late(case: Case, obj: Object, patience: timedelta = _PATIENCE) -> bool:
-    made = fields.created(obj)
-    return made is not None and case.now - made > patience
+def _is_overdue(case: Case, obj: Object, grace_period: timedelta = _GRACE_PERIOD) -> bool:
+    created_at = fields.created(obj)
+    return created_at is not None and case.now - created_at > grace_period
 
 
-def _confidence(waits: Sequence[_Wait]) -> int:
-    if any(wait.felt for wait in waits):
-        return _SURE
-    return _NEW if any(wait.new for wait in waits) else _UNFELT
+def _score_confidence(waits: Sequence[_Wait]) -> int:
+    if any(wait.blocked for wait in waits):
+        return _IMPACT_CONFIDENCE
+    return _NEW if any(wait.new for wait in waits) else _NO_IMPACT_CONFIDENCE
 
 
 @dataclass(frozen=True, slots=True)
-class _Complaint:
+class _ControllerError:
     log: Log
     line: str
     advice: dict[str, str]
 
 
-def _complaint(case: Case, workload: Workload, often: int) -> _Complaint | None:
-    """The last thing that goes wrong for it, so often at least, and whose remedy is known."""
-    for listened in case.listen_to(workload):
-        for remark in reversed(listened.remarks):
-            if remark.count < often or listened.recency(remark.last) < LATELY or _PASSING.search(remark.line):
+def _find_controller_error(case: Case, workload: Workload, min_count: int) -> _ControllerError | None:
+    """Return the controller's latest error that has a known remedy and was logged at least ``min_count`` times."""
+    for transcript in case.listen_to(workload):
+        for entry in reversed(transcript.remarks):
+            if entry.count < min_count or transcript.recency(entry.last) < LATELY or _IGNORED_ERRORS.search(entry.line):
                 continue
-            words = gist(remark.line, _LONGEST)
-            told = first_of(possible_in(words.lower()), words)
-            if told is not None and told.error.asked:
+            message = gist(entry.line, _MAX_MESSAGE_LENGTH)
+            match = first_of(possible_in(message.lower()), message)
+            if match is not None and match.error.asked:
                 continue
-            advice = advice_about(words)
-            if not advice and level_in(remark.line) < Level.WARN:
+            advice = advice_about(message)
+            if not advice and level_in(entry.line) < Level.WARN:
                 continue
-            advice = advice or tools.refused_by_cloud(workload.object, words)
-            if advice := advice or tools.advice("Controller", workload.object, words):
-                return _Complaint(listened.log, remark.line, advice)
+            advice = advice or tools.refused_by_cloud(workload.object, message)
+            if advice := advice or tools.advice("Controller", workload.object, message):
+                return _ControllerError(transcript.log, entry.line, advice)
     return None
 
 
-def _finding(case: Case, workload: Workload, said: _Complaint, waits: Sequence[_Wait]) -> Finding:
-    pod = next(pod for pod in workload.living if fields.name(pod) == said.log.pod)
-    secrets = _secrets(workload)
-    remedy = Remedy.of(said.advice["remedy"])
+def _build_finding(case: Case, workload: Workload, error: _ControllerError, waits: Sequence[_Wait]) -> Finding:
+    pod = next(pod for pod in workload.living if fields.name(pod) == error.log.pod)
+    secrets = _list_secrets(workload)
+    remedy = Remedy.of(error.advice["remedy"])
     if secrets and remedy.target == WORKLOAD_SECRET:
         remedy = remedy.with_target(f"Secret/{secrets[0]}").with_text(
             f"{remedy} The controller uses Secret {secrets[0]}."
         )
-    refused = _refused(case, waits, said.line)
+    rejected = _find_rejected_object(case, waits, error.line)
     finding = of_workload(
         Cause.APPLICATION_ERROR,
         workload,
         [pod],
-        said.log.container,
-        confidence=_confidence(waits),
-        summary=f"{_named(waits)} for {workload.ref}, which says: {gist(said.line)}",
-        evidence=[citing.of_log(said.log, said.line)],
-        facts={**said.advice, "remedy": remedy},
-        about=_about(waits),
+        error.log.container,
+        confidence=_score_confidence(waits),
+        summary=f"{_describe_waits(waits)} for {workload.ref}, which logs: {gist(error.line)}",
+        evidence=[citing.of_log(error.log, error.line)],
+        facts={**error.advice, "remedy": remedy},
+        about=_iter_affected_refs(waits),
     )
-    return finding if refused is None else replace(finding, object=target_of(refused))
+    return finding if rejected is None else replace(finding, object=target_of(rejected))
 
 
-def _refused(case: Case, waits: Sequence[_Wait], line: str) -> Object | None:
-    """Who waits, where the controller is well, and only cannot do what that one asks: it names him or his volume."""
-    for kind, place, name in (ref.split("/") for wait in waits for ref in wait.about if ref.count("/") == 2):
-        known = kinds.PERSISTENT_VOLUME_CLAIM if kind == "PersistentVolumeClaim" else kinds.SERVICE
-        found = case.find(known, place, name) if kind == known.kind else None
-        if found is not None and (fields.text(found, "spec", "volumeName") or f"{place}/{name}") in line:
-            return found
+def _find_rejected_object(case: Case, waits: Sequence[_Wait], line: str) -> Object | None:
+    """Return the waiting claim or Service that the error names. That object is then at fault, not the controller."""
+    for kind, namespace, name in (ref.split("/") for wait in waits for ref in wait.about if ref.count("/") == 2):
+        expected = kinds.PERSISTENT_VOLUME_CLAIM if kind == "PersistentVolumeClaim" else kinds.SERVICE
+        obj = case.find(expected, namespace, name) if kind == expected.kind else None
+        if obj is not None and (fields.text(obj, "spec", "volumeName") or f"{namespace}/{name}") in line:
+            return obj
     return None
 
 
-def _switched_off(workload: Workload, waits: Sequence[_Wait]) -> Finding:
+def _build_scaled_to_zero_finding(workload: Workload, waits: Sequence[_Wait]) -> Finding:
     return of_workload(
         Cause.SCALED_TO_ZERO,
         workload,
-        confidence=_confidence(waits),
-        summary=f"{_named(waits)} for {workload.ref}, which is scaled to zero",
+        confidence=_score_confidence(waits),
+        summary=f"{_describe_waits(waits)} for {workload.ref}, which is scaled to zero",
         evidence=[citing.of_object(workload.object, "spec.replicas")],
-        about=_about(waits),
+        about=_iter_affected_refs(waits),
     )
 
 
-def _named(waits: Sequence[_Wait]) -> str:
-    what = list(dict.fromkeys(wait.what for wait in waits))
-    more = f" and {len(what) - 2} more" if len(what) > 2 else ""
-    return f"{', '.join(what[:2])}{more} wait{'s' if len(what) == 1 else ''}"
+def _describe_waits(waits: Sequence[_Wait]) -> str:
+    labels = list(dict.fromkeys(wait.label for wait in waits))
+    more = f" and {len(labels) - 2} more" if len(labels) > 2 else ""
+    return f"{', '.join(labels[:2])}{more} wait{'s' if len(labels) == 1 else ''}"
 
 
-def _about(waits: Iterable[_Wait]) -> Iterator[str]:
+def _iter_affected_refs(waits: Iterable[_Wait]) -> Iterator[str]:
     for wait in waits:
-        yield from (*wait.about, *(workload.ref for workload in wait.felt))
+        yield from (*wait.about, *(workload.ref for workload in wait.blocked))
 
 
-def _secrets(workload: Workload) -> list[str]:
-    """Those that its containers read as variables, then those that are mounted."""
+def _list_secrets(workload: Workload) -> list[str]:
+    """Return the names of the workload's Secrets: those used in environment variables first, then mounted ones."""
     spec = fields.mapping(workload.object, "spec", "template", "spec")
     uses = [use for container in fields.items(spec, "containers") for use in of_environment(container)]
     uses += [use for volume in fields.items(spec, "volumes") for use in of_volume(volume)]

@@ -1,4 +1,4 @@
-"""What was rolled out lately reads the whole cluster again and again, from each node, and the API servers drown in it.
+"""Recently deployed workloads that overload the API server with cluster-wide list requests from every pod.
 
 https://kubernetes.io/docs/concepts/cluster-administration/flow-control/
 """
@@ -17,66 +17,74 @@ from incident_commander.api.causes import Cause
 from incident_commander.api.statement import Citation
 from incident_commander.evidence import citing, fields
 
-_OVERLOADED = re.compile(r"KubeAPI(?:ErrorBudgetBurn|TerminatedRequests|\w*Latency\w*|Down)|KubeClientErrors")
-_REFUSED = "too many requests and has asked us to try again later"
+_OVERLOAD_ALERTS = re.compile(r"KubeAPI(?:ErrorBudgetBurn|TerminatedRequests|\w*Latency\w*|Down)|KubeClientErrors")
+_THROTTLED = "too many requests and has asked us to try again later"
 _LISTS = re.compile(
     r"\bfailed to (?:list|watch)\b|\blist(?:ed|ing)?\b.{0,60}(?:all[- ]namespaces|done|took|interval)", re.IGNORECASE
 )
-_LATELY = timedelta(hours=3)
-_MANY = 3
-"""Pods that each read everything."""
+_MAX_ROLLOUT_AGE = timedelta(hours=3)
+_MIN_PODS = 3
+"""The minimum number of pods for a workload to be a suspect."""
 
 
 def heavy_readers(case: Case) -> Iterator[Finding]:
-    """At most one finding: where several were rolled out lately, nobody is accused."""
+    """Yield a finding if the API server is overloaded and exactly one recently deployed workload logs list calls."""
     new = [workload for workload in case.workloads if _is_new(workload)]
-    said = _overloaded(case) if new else None
-    read = [(w, cited) for w in new if (cited := _reading(case, w)) is not None] if said is not None else []
-    if said is None or len(read) != 1:
+    overload = _cite_overload(case) if new else None
+    suspects = (
+        [(w, cited) for w in new if (cited := _cite_list_call(case, w)) is not None] if overload is not None else []
+    )
+    if overload is None or len(suspects) != 1:
         return
-    workload, cited = read[0]
-    where = f"{workload.kind.lower()} {workload.name} -n {workload.namespace}"
-    stop = f"kubectl rollout undo {where}" if len(workload.revisions) > 1 else f"kubectl delete {where}"
+    workload, cited = suspects[0]
+    kubectl_target = f"{workload.kind.lower()} {workload.name} -n {workload.namespace}"
+    stop = (
+        f"kubectl rollout undo {kubectl_target}" if len(workload.revisions) > 1 else f"kubectl delete {kubectl_target}"
+    )
     finding = of_workload(
         Cause.APPLICATION_ERROR,
         workload,
         confidence=90,
-        summary=f"{workload.ref}, rolled out lately, lists objects of the whole cluster from each of its "
-        f"{len(workload.living)} pods, and the API servers are overloaded since",
-        evidence=[cited, said],
+        summary=(
+            f"{workload.ref} lists objects cluster-wide from each of its {len(workload.living)} pods, and the API "
+            "servers have been overloaded since its recent rollout"
+        ),
+        evidence=[cited, overload],
         facts={
-            "remedy": f"Stop it first: {stop}; then let each pod watch only its node (fieldSelector spec.nodeName).",
-            "avoid": "a restart of the API servers while it runs: all its pods then list everything at once",
+            "remedy": (
+                f"Stop the load first: {stop}; then let each pod watch only its node (fieldSelector spec.nodeName)."
+            ),
+            "avoid": "restarting the API servers while the workload runs: all its pods would relist concurrently",
         },
     )
     yield replace(finding, takes_back=len(workload.revisions) > 1)
 
 
-def _overloaded(case: Case) -> Citation | None:
-    """An alert about the API servers, or that they turn clients away."""
+def _cite_overload(case: Case) -> Citation | None:
+    """Cite an alert about the API servers or a log line showing that they throttle clients, or return None."""
     for alert in case.alerts:
-        if _OVERLOADED.fullmatch(alert.labels.get("alertname", "")):
+        if _OVERLOAD_ALERTS.fullmatch(alert.labels.get("alertname", "")):
             return citing.of_alert(alert)
-    refused = (
-        citing.of_log(listened.log, remark.line)
+    throttled = (
+        citing.of_log(transcript.log, entry.line)
         for workload in case.workloads
-        for listened in case.listen_to(workload)
-        for remark in listened.holding((_REFUSED,))
+        for transcript in case.listen_to(workload)
+        for entry in transcript.holding((_THROTTLED,))
     )
-    return next(refused, None)
+    return next(throttled, None)
 
 
 def _is_new(workload: Workload) -> bool:
-    """Whether it, or its newest revision, came lately."""
+    """Return True if the workload has several pods and was recently created or rolled out."""
     age = workload.rollout_age
-    made = fields.created(workload.object)
-    new = made is not None and workload.now - made <= _LATELY
-    return len(workload.living) >= _MANY and (new or (age is not None and age <= _LATELY))
+    created_at = fields.created(workload.object)
+    new = created_at is not None and workload.now - created_at <= _MAX_ROLLOUT_AGE
+    return len(workload.living) >= _MIN_PODS and (new or (age is not None and age <= _MAX_ROLLOUT_AGE))
 
 
-def _reading(case: Case, workload: Workload) -> Citation | None:
-    for listened in case.listen_to(workload):
-        for remark in listened.holding(("list", "watch")):
-            if _LISTS.search(remark.line):
-                return citing.of_log(listened.log, remark.line)
+def _cite_list_call(case: Case, workload: Workload) -> Citation | None:
+    for transcript in case.listen_to(workload):
+        for entry in transcript.holding(("list", "watch")):
+            if _LISTS.search(entry.line):
+                return citing.of_log(transcript.log, entry.line)
     return None

@@ -1,6 +1,6 @@
-"""What takes a node's memory outside of Kubernetes: an agent, a backup, a database that somebody installed there.
+"""Host processes outside Kubernetes, such as agents or backups, that use up a node's memory.
 
-When memory runs out, the kernel lists all processes. Those of pods have an adjustment (oom_score_adj) of their own:
+The kernel's OOM report lists all processes. Those in pods are recognised by their oom_score_adj:
 https://kubernetes.io/docs/concepts/scheduling-eviction/node-pressure-eviction/#node-out-of-memory-behavior
 """
 
@@ -23,18 +23,18 @@ _ROW = re.compile(
     r"\[ *\d+\] +\d+ +\d+ +\d+ +(?P<pages>\d+) [ \d]*? (?P<adjusted>-?\d+)"
     r" +(?P<name>(?!-?\d+ )\S{1,40}(?: \S{1,40})?)\s*$"
 )
-"""mm/oom_kill.c, dump_task."""
-_PAGE = 4096
-_OF_PODS = (-998, -997)
-"""Sandboxes, static pods and pods of the class Guaranteed; others have more than zero."""
-_MUCH = 0.25
-"""Of the node's memory."""
+"""A row of the OOM report's process table (``dump_task`` in mm/oom_kill.c)."""
+_PAGE_BYTES = 4096
+_POD_OOM_SCORES = (-998, -997)
+"""The oom_score_adj of sandboxes, static pods and Guaranteed pods. Other pods have positive values."""
+_MIN_MEMORY_RATIO = 0.25
+"""The fraction of the node's memory that a host process must use to be reported."""
 _AVAILABLE, _WORKING_SET = "node_memory_MemAvailable_bytes", "container_memory_working_set_bytes"
 
 
 @dataclass(frozen=True, slots=True)
 class Outsider:
-    """``words`` go on after "most of its memory is taken by"."""
+    """Memory use outside Kubernetes. ``words`` completes "most of its memory is used by"."""
 
     words: str
     remedy: str
@@ -42,65 +42,68 @@ class Outsider:
 
 
 def outsider(case: Case, node: Object) -> Outsider | None:
-    """The largest of them, where it has a good part of the node; by name, else only how much it is."""
-    whole = float(fields.quantity(node, "status", "capacity", "memory") or 0)
-    if not whole:
+    """Return the largest host process if it uses much of the node's memory, or else the total from metrics."""
+    capacity = float(fields.quantity(node, "status", "capacity", "memory") or 0)
+    if not capacity:
         return None
-    used, name, cited = max(_listed(case, node), default=(0.0, "", None), key=lambda row: row[0])
-    if cited is not None and used >= _MUCH * whole:
+    used, name, cited = max(_parse_oom_reports(case, node), default=(0.0, "", None), key=lambda row: row[0])
+    if cited is not None and used >= _MIN_MEMORY_RATIO * capacity:
         return Outsider(
-            f"{name}, a process outside of Kubernetes ({_written(used)})",
+            f"{name}, a process outside of Kubernetes ({_format_gib(used)})",
             f"Restart {name} on node {fields.name(node)} and limit its memory (systemctl set-property NAME.service "
-            "MemoryMax=2G), or have the kubelet leave room for it (systemReserved).",
+            "MemoryMax=2G), or reserve memory for it in the kubelet (systemReserved).",
             cited,
         )
-    return _measured(case, node, whole)
+    return _estimate_from_metrics(case, node, capacity)
 
 
-def _listed(case: Case, node: Object) -> Iterator[tuple[float, str, Citation]]:
-    """Rows of the kernel's last list: memory, name."""
+def _parse_oom_reports(case: Case, node: Object) -> Iterator[tuple[float, str, Citation]]:
+    """Yield the resident bytes, name and citation of each host process in the node's OOM reports."""
     for note in case.evidence.notes:
         lines = holding(note.lines, ("oom_score_adj",))
         if not any(lines) or not (fields.name(node) in note.name or fields.name(node) in "\n".join(note.lines[:50])):
             continue
         for line in note.lines:
             row = _ROW.search(line)
-            if row is not None and int(row["adjusted"]) <= 0 and int(row["adjusted"]) not in _OF_PODS:
-                yield int(row["pages"]) * _PAGE, row["name"], citing.of_note(note, line)
+            if row is not None and int(row["adjusted"]) <= 0 and int(row["adjusted"]) not in _POD_OOM_SCORES:
+                yield int(row["pages"]) * _PAGE_BYTES, row["name"], citing.of_note(note, line)
 
 
-def _measured(case: Case, node: Object, whole: float) -> Outsider | None:
-    """What neither is free nor belongs to a container, where both were measured."""
+def _estimate_from_metrics(case: Case, node: Object, capacity: float) -> Outsider | None:
+    """Estimate host memory use as capacity minus available memory and container working sets.
+
+    Return None if metrics are incomplete or the result is below half of the capacity.
+    """
     subjects = subjects_of(case)
-    free = [s for s in case.evidence.series.get(_AVAILABLE, ()) if _is_of(subjects.of(s.labels), node) and s.points]
-    here = {(fields.namespace(pod), fields.name(pod)) for pod in on_node(case, node)}
-    own = [
+    free = [s for s in case.evidence.series.get(_AVAILABLE, ()) if _refers_to(subjects.of(s.labels), node) and s.points]
+    node_pods = {(fields.namespace(pod), fields.name(pod)) for pod in on_node(case, node)}
+    working_sets = [
         series
         for series in case.evidence.series.get(_WORKING_SET, ())
         if series.points
         and series.labels.get("container") not in (None, "", "POD")
-        and (series.labels.get("namespace"), series.labels.get("pod")) in here
+        and (series.labels.get("namespace"), series.labels.get("pod")) in node_pods
     ]
-    if not free or not own or len({s.labels.get("pod") for s in own}) < len(here):
+    if not free or not working_sets or len({s.labels.get("pod") for s in working_sets}) < len(node_pods):
         return None
-    rest = whole - _latest(free[0]) - sum(map(_latest, own))
-    if rest < 2 * _MUCH * whole:
+    host_bytes = capacity - _get_latest_value(free[0]) - sum(map(_get_latest_value, working_sets))
+    if host_bytes < 2 * _MIN_MEMORY_RATIO * capacity:
         return None
     return Outsider(
-        f"processes outside of Kubernetes ({_written(rest)})",
-        f"See who that is on node {fields.name(node)} (ps aux --sort=-rss | head), and restart or limit it: agents and "
-        "services of the machine itself have no limit.",
-        citing.of_series(_AVAILABLE, free[0], _written(_latest(free[0]))),
+        f"processes outside of Kubernetes ({_format_gib(host_bytes)})",
+        f"Find the process on node {fields.name(node)} (ps aux --sort=-rss | head), and restart or limit it: host "
+        "services have no memory limit by default.",
+        citing.of_series(_AVAILABLE, free[0], _format_gib(_get_latest_value(free[0]))),
     )
 
 
-def _is_of(subject: str, node: Object) -> bool:
+def _refers_to(subject: str, node: Object) -> bool:
     return subject == f"{kinds.NODE.kind}/{fields.name(node)}"
 
 
-def _latest(series: Series) -> float:
+def _get_latest_value(series: Series) -> float:
     return series.points[-1][1]
 
 
-def _written(amount: float) -> str:
+def _format_gib(amount: float) -> str:
     return f"{amount / 2**30:.1f} GiB"

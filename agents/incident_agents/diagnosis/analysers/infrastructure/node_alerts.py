@@ -1,6 +1,6 @@
-"""An alert names what ails a node, and neither its conditions nor its pods would: a full table, errors, a wrong clock.
+"""Node faults that conditions and pods do not show: full kernel tables, interface errors and clock skew.
 
-The usual ones are node_exporter's own: https://github.com/prometheus/node_exporter/tree/master/docs/node-mixin/alerts
+The usual alerts come from node_exporter: https://github.com/prometheus/node_exporter/tree/master/docs/node-mixin/alerts
 """
 
 from __future__ import annotations
@@ -29,47 +29,46 @@ QUESTION = Question(
     | {error.cause for error in node_words.known() if error.cause is not None},
 )
 
-_SURE, _SOON = 78, 46
-_FULL = 95.0
-"""Percent, from which on something that fills up is felt."""
+_CONFIDENCE, _EARLY_WARNING_CONFIDENCE = 78, 46
+_EXHAUSTED_PERCENT = 95.0
+"""The usage at which a resource is treated as exhausted."""
 _PERCENT = re.compile(r"(\d{1,3}(?:\.\d+)?) ?%")
 
 
 @dataclass(frozen=True, slots=True)
-class _Ailment:
-    """``tells``: in an alert's name or summary. ``words`` go on after the node's name."""
+class _Fault:
+    """A node fault. ``pattern`` matches an alert's name or summary; ``detail`` follows the node's name."""
 
-    tells: re.Pattern[str]
+    pattern: re.Pattern[str]
     cause: Cause
-    words: str
+    detail: str
     remedy: str
     resource: str = ""
 
 
-_AILMENTS = (
-    _Ailment(
+_FAULTS = (
+    _Fault(
         re.compile(r"conn?track", re.IGNORECASE),
         Cause.RESOURCE_LIMIT_REACHED,
-        "has no room left in its table of connections (conntrack), and drops new ones of all its pods",
-        "Find the pod that opens so many connections (conntrack -L on {node}; often keep-alive is off), and stop or "
-        "limit it; then raise net.netfilter.nf_conntrack_max there.",
+        "has a full conntrack table and drops new connections for all its pods",
+        "Find the pod that opens the most connections (conntrack -L on {node}; keep-alive is often off), and stop "
+        "or limit it. Then raise net.netfilter.nf_conntrack_max.",
         "connections",
     ),
-    _Ailment(
+    _Fault(
         re.compile(r"file.?descriptors?", re.IGNORECASE),
         Cause.RESOURCE_LIMIT_REACHED,
-        "has no file descriptors left for all its processes",
-        "Find the process on {node} that does not close its files (ls /proc/*/fd), and restart it; then raise "
-        "fs.file-max.",
+        "has no file descriptors left",
+        "Find and restart the process that leaks file descriptors on {node} (ls /proc/*/fd). Then raise fs.file-max.",
         "openFiles",
     ),
-    _Ailment(
+    _Fault(
         re.compile(r"clock.?(?:skew|(?:is )?not.?sync)", re.IGNORECASE),
         Cause.NODE_CLOCK_SKEWED,
-        "has a wrong clock",
+        "has clock skew",
         "",
     ),
-    _Ailment(
+    _Fault(
         re.compile(r"(?:receive|transmit).?err|bonding", re.IGNORECASE),
         Cause.PACKET_LOSS,
         "has errors on a network interface",
@@ -79,42 +78,42 @@ _AILMENTS = (
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each node and ailment that an alert, or the node itself, tells of."""
+    """Yield a finding for each node fault reported by an alert or by the node itself."""
     yield from reported(case)
     yield from too_large(case)
-    done: set[tuple[str, str]] = set()
+    seen: set[tuple[str, str]] = set()
     subjects = subjects_of(case)
     for alert in case.alerts:
-        ailment = _ailment(alert) if fires(case, alert) else None
+        fault = _match_fault(alert) if fires(case, alert) else None
         kind, _, name = subjects.of(alert.labels).partition("/")
-        node = case.find(kinds.NODE, "", name) if ailment is not None and kind == "Node" else None
-        if ailment is not None and node is not None and (name, ailment.words) not in done:
-            done.add((name, ailment.words))
-            yield _finding(case, node, ailment, alert)
+        node = case.find(kinds.NODE, "", name) if fault is not None and kind == "Node" else None
+        if fault is not None and node is not None and (name, fault.detail) not in seen:
+            seen.add((name, fault.detail))
+            yield _build_finding(case, node, fault, alert)
 
 
-def _ailment(alert: Alert) -> _Ailment | None:
-    said = f"{alert.name} {alert.annotations.get('summary', '')}"
-    return next((ailment for ailment in _AILMENTS if ailment.tells.search(said)), None)
+def _match_fault(alert: Alert) -> _Fault | None:
+    text = f"{alert.name} {alert.annotations.get('summary', '')}"
+    return next((fault for fault in _FAULTS if fault.pattern.search(text)), None)
 
 
-def _finding(case: Case, node: Object, ailment: _Ailment, alert: Alert) -> Finding:
+def _build_finding(case: Case, node: Object, fault: _Fault, alert: Alert) -> Finding:
     name = fields.name(node)
-    used = _PERCENT.search(" ".join(alert.annotations.values())) if ailment.resource else None
-    soon = used is not None and float(used[1]) < _FULL
+    used = _PERCENT.search(" ".join(alert.annotations.values())) if fault.resource else None
+    is_early_warning = used is not None and float(used[1]) < _EXHAUSTED_PERCENT
     facts = {
-        "resource": ailment.resource,
-        "remedy": ailment.remedy.format(node=name),
+        "resource": fault.resource,
+        "remedy": fault.remedy.format(node=name),
         "node": name,
         "reason": alert.name,
     }
-    known = ailment.cause.record.facts.split()
+    allowed_facts = fault.cause.record.facts.split()
     return of_object(
-        ailment.cause,
+        fault.cause,
         node,
-        confidence=_SOON if soon else _SURE,
-        summary=f"node {name} {'soon ' if soon else ''}{ailment.words}",
+        confidence=_EARLY_WARNING_CONFIDENCE if is_early_warning else _CONFIDENCE,
+        summary=f"node {name} {'is close to the point where it ' if is_early_warning else ''}{fault.detail}",
         evidence=(citing.of_alert(alert),),
-        facts={fact: value for fact, value in facts.items() if value and fact in known},
+        facts={fact: value for fact, value in facts.items() if value and fact in allowed_facts},
         about=touched(case, node),
     )

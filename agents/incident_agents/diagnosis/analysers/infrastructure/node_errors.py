@@ -1,7 +1,7 @@
-"""What a node itself says is wrong: its kernel, kubelet, runtime and daemons, in words that ``node_errors.toml`` knows.
+"""Kernel, kubelet, container runtime and daemon errors that match ``node_errors.toml``.
 
-Heard are events and conditions of nodes, logs of daemons on the nodes' own network, notes in which somebody saved
-``dmesg`` or ``journalctl``, and figures that show the same.
+The sources are node events and conditions, logs of host-network DaemonSets, saved ``dmesg`` or ``journalctl`` output,
+and node metrics.
 """
 
 from __future__ import annotations
@@ -35,13 +35,13 @@ from incident_commander.evidence.logs.matcher import Phrases, holding
 from incident_commander.evidence.logs.transcript import LATELY, Listened
 from incident_commander.ports import Object
 
-_SURE, _OFTEN, _ONCE = 86, 56, 46
-"""Somebody on the node suffers, or it is down; else it is said again and again, or once."""
-_RECENT = timedelta(days=1)
-"""A kernel's log goes back to its start, and tells times of its own zone."""
-_MEMORY = "NodeOutOfMemory"
+_IMPACT_CONFIDENCE, _REPEATED_CONFIDENCE, _SINGLE_CONFIDENCE = 86, 56, 46
+"""Confidence levels: the node is down or a workload is affected; the error repeats; it occurred once."""
+_MAX_LINE_AGE = timedelta(days=1)
+"""Kernel logs reach back to boot and use the node's local time, so the cut-off is generous."""
+_OUT_OF_MEMORY = "NodeOutOfMemory"
 _SUMMARY_PREFIX = "node {node} "
-_PROBLEMS = re.compile(
+_PROBLEM_CONDITIONS = re.compile(
     r"KernelDeadlock|ReadonlyFilesystem|CorruptDockerOverlay2|DockerHung|CPULockup|XfsShutdown|"
     r"Frequent(?:Kubelet|Docker|Containerd)Restart|FrequentUnregisterNetDevice"
 )
@@ -49,11 +49,11 @@ _PROBLEMS = re.compile(
 https://github.com/kubernetes/node-problem-detector/tree/master/config"""
 
 
-_REBOOT = "Move its pods away, and reboot it: kubectl drain {NODE} --ignore-daemonsets"
+_REBOOT_REMEDY = "Drain the node, then reboot it: kubectl drain {NODE} --ignore-daemonsets"
 
 
 @dataclass(frozen=True, slots=True)
-class _Said:
+class _Occurrence:
     node: Object
     error: KnownError
     cited: Citation
@@ -61,236 +61,253 @@ class _Said:
 
 
 def reported(case: Case) -> Iterator[Finding]:
-    """One finding for each node and cause."""
+    """Yield a finding for each node and cause with a known node error."""
     nodes = {fields.name(node): node for node in running(case)}
     by_name = {error.name: error for error in known()}
-    shown = (_Said(node, by_name[name], cited) for node, name, cited in striking(case))
-    heard = (
-        *_by_status(case, nodes),
-        *_by_daemons(case, nodes),
-        *_by_notes(case, nodes),
-        *_by_starts(case, nodes),
-        *shown,
+    from_metrics = (_Occurrence(node, by_name[name], cited) for node, name, cited in striking(case))
+    occurrences = (
+        *_scan_node_events(case, nodes),
+        *_scan_daemon_logs(case, nodes),
+        *_scan_notes(case, nodes),
+        *_scan_pod_events(case, nodes),
+        *from_metrics,
     )
-    errors = grouped(heard, lambda one: (fields.name(one.node), one.error.name)).values()
-    found = (_finding(case, said[0].node, said[0].error, [one.cited for one in said]) for said in errors)
-    yield from _at_daemons(heard, [*map(_together, grouped(found, lambda one: one.key).values())], case)
+    errors = grouped(occurrences, lambda item: (fields.name(item.node), item.error.name)).values()
+    findings = (_build_finding(case, group[0].node, group[0].error, [item.cited for item in group]) for group in errors)
+    yield from _attribute_to_daemon_sets(
+        occurrences, [*map(_merge_findings, grouped(findings, lambda finding: finding.key).values())], case
+    )
     for node in nodes.values():
-        yield from _by_condition(case, node)
+        yield from _check_conditions(case, node)
     if not nodes:
-        yield from _by_notes_alone(case)
-    yield from _by_sandboxes(case, nodes)
-    yield from _by_exits(case, nodes)
+        yield from _check_notes_without_nodes(case)
+    yield from _check_sandbox_churn(case, nodes)
+    yield from _check_container_exits(case, nodes)
 
 
-_OF_DAEMONS = (Cause.KUBE_PROXY_DOWN, Cause.NETWORK_PLUGIN_DOWN)
-"""Where a daemon tells of its own work, and does not pass on what the kernel says."""
+_DAEMON_CAUSES = (Cause.KUBE_PROXY_DOWN, Cause.NETWORK_PLUGIN_DOWN)
+"""Causes for which a daemon logs its own failure rather than relaying a kernel message."""
 
 
-def _at_daemons(heard: Iterable[_Said], found: list[Finding], case: Case) -> Iterator[Finding]:
-    """The same; and what a daemon fails at on every node is its own matter, of which those of the nodes are effects."""
-    own = (one for one in heard if one.daemon is not None and one.error.cause in _OF_DAEMONS)
-    for said in grouped(own, lambda one: (one.daemon and one.daemon.ref, one.error.name)).values():
-        daemon, error, nodes = said[0].daemon, said[0].error, {reference(one.node) for one in said}
-        effects = [one for one in found if one.cause is error.cause and str(one.object) in nodes]
+def _attribute_to_daemon_sets(
+    occurrences: Iterable[_Occurrence], findings: list[Finding], case: Case
+) -> Iterator[Finding]:
+    """Yield the node findings, plus a root-cause finding for each DaemonSet that logs the same error on all nodes."""
+    daemon_errors = (item for item in occurrences if item.daemon is not None and item.error.cause in _DAEMON_CAUSES)
+    for group in grouped(daemon_errors, lambda item: (item.daemon and item.daemon.ref, item.error.name)).values():
+        daemon, error, nodes = group[0].daemon, group[0].error, {reference(item.node) for item in group}
+        effects = [finding for finding in findings if finding.cause is error.cause and str(finding.object) in nodes]
         if daemon is None or len(nodes) < max(2, sum(any(case.logs(pod)) for pod in daemon.living)):
             continue
-        found = [replace(one, depends_on=one.depends_on | {daemon.ref}) if one in effects else one for one in found]
+        findings = [
+            replace(finding, depends_on=finding.depends_on | {daemon.ref}) if finding in effects else finding
+            for finding in findings
+        ]
         yield of_workload(
             Cause.APPLICATION_ERROR,
             daemon,
-            confidence=max(one.confidence for one in effects),
-            summary=f"{daemon.name} says on each of {len(nodes)} nodes: {gist(said[-1].cited.value, 2 * _HEADLINE)}",
-            evidence=[one.cited for one in said[-4:]],
+            confidence=max(finding.confidence for finding in effects),
+            summary=(
+                f"{daemon.name} logs the same error on {len(nodes)} nodes: "
+                f"{gist(group[-1].cited.value, 2 * _MAX_QUOTE_LENGTH)}"
+            ),
+            evidence=[item.cited for item in group[-4:]],
             facts={"remedy": remedy_on(error, "", otherwise="each node"), "avoid": error.avoid},
         )
-    yield from found
+    yield from findings
 
 
-def _together(found: list[Finding]) -> Finding:
-    """The surest, with what the next one says: a disk that fails takes its file system with it."""
-    first, *others = sorted(found, key=lambda one: -one.confidence)
+def _merge_findings(findings: list[Finding]) -> Finding:
+    """Merge the two most confident findings, such as a disk failure and the resulting file system error."""
+    first, *others = sorted(findings, key=lambda finding: -finding.confidence)
     for other in others[:1]:
-        words = other.summary.removeprefix(_SUMMARY_PREFIX.format(node=other.object.name if other.object else ""))
-        return replace(first, summary=f"{first.summary}; it also {words}", evidence=(*first.evidence, *other.evidence))
+        detail = other.summary.removeprefix(_SUMMARY_PREFIX.format(node=other.object.name if other.object else ""))
+        return replace(first, summary=f"{first.summary}; it also {detail}", evidence=(*first.evidence, *other.evidence))
     return first
 
 
-def _by_exits(case: Case, nodes: Mapping[str, Object]) -> Iterator[Finding]:
-    """Programs of several workloads end for the same limit that all share on a node, and on that node alone."""
-    found: dict[str, dict[tuple[str, str], Citation]] = {}
+def _check_container_exits(case: Case, nodes: Mapping[str, Object]) -> Iterator[Finding]:
+    """Yield a finding if containers of several workloads, all on one node, exit on the same node-wide limit."""
+    exits: dict[str, dict[tuple[str, str], Citation]] = {}
     errors: dict[str, KnownError] = {}
     for workload, pod in case.sick:
         for container in pods.containers(pod):
-            why = exit_reason(case, pod, container.name, _HEADLINE) if not container.running else None
-            if why is not None and why.error is not None and why.error.of_node:
-                errors[why.error.name] = why.error
-                at = workload.ref, fields.text(pod, "spec", "nodeName")
-                found.setdefault(why.error.name, {})[at] = why.cited
-    for name, said in found.items():
-        places = {node for _, node in said}
-        if len(said) > 1 and len(places) == 1 and places <= nodes.keys():
-            error = replace(errors[name], words=f"has no more of what all its programs share: {_quoted(said)}")
-            yield _finding(case, nodes[next(iter(places))], error, [*said.values()])
+            reason = exit_reason(case, pod, container.name, _MAX_QUOTE_LENGTH) if not container.running else None
+            if reason is not None and reason.error is not None and reason.error.of_node:
+                errors[reason.error.name] = reason.error
+                key = workload.ref, fields.text(pod, "spec", "nodeName")
+                exits.setdefault(reason.error.name, {})[key] = reason.cited
+    for name, citations in exits.items():
+        node_names = {node for _, node in citations}
+        if len(citations) > 1 and len(node_names) == 1 and node_names <= nodes.keys():
+            error = replace(errors[name], words=f"has exhausted a node-wide resource: {_quote_first(citations)}")
+            yield _build_finding(case, nodes[next(iter(node_names))], error, [*citations.values()])
 
 
-_HEADLINE = 200
+_MAX_QUOTE_LENGTH = 200
 
 
-def _quoted(said: Mapping[tuple[str, str], Citation]) -> str:
-    return gist(next(iter(said.values())).value, _HEADLINE)
+def _quote_first(citations: Mapping[tuple[str, str], Citation]) -> str:
+    return gist(next(iter(citations.values())).value, _MAX_QUOTE_LENGTH)
 
 
-def _finding(case: Case, node: Object, error: KnownError, cited: list[Citation]) -> Finding:
+def _build_finding(case: Case, node: Object, error: KnownError, cited: list[Citation]) -> Finding:
     name, cause = fields.name(node), error.cause or Cause.NODE_FAULTY
-    here = [case.by_ref[ref] for ref in sorted(placed(case).get(reference(node), ()))]
-    suffering = {w.ref for workload in here for w in felt(case, workload)}
+    workloads = [case.by_ref[ref] for ref in sorted(placed(case).get(reference(node), ()))]
+    affected = {w.ref for workload in workloads for w in felt(case, workload)}
     if cause is Cause.NODE_CLOCK_SKEWED and placement.is_control_plane(node):
-        suffering |= {w.ref for w, _ in case.sick if any(_unknown_to_api(one) for one in case.listen_to(w))}
+        affected |= {
+            w.ref for w, _ in case.sick if any(_has_unauthorized_error(transcript) for transcript in case.listen_to(w))
+        }
     down = fields.condition(node, "Ready").get("status") in ("False", "Unknown")
-    missed = suffering or down or not case.evidence.of(kinds.POD)
-    facts = _facts(error, name)
-    words = error.words
-    if error.name == _MEMORY and (hog := outsider(case, node)) is not None:
-        words, cited = f"{words}: most of its memory is taken by {hog.words}", [*cited, hog.cited]
-        facts |= {"remedy": hog.remedy, "avoid": "other limits or requests of its pods: they have little of it"}
+    has_impact = affected or down or not case.evidence.of(kinds.POD)
+    facts = _build_facts(error, name)
+    detail = error.words
+    if error.name == _OUT_OF_MEMORY and (host_use := outsider(case, node)) is not None:
+        detail, cited = f"{detail}: most of its memory is used by {host_use.words}", [*cited, host_use.cited]
+        facts |= {
+            "remedy": host_use.remedy,
+            "avoid": "changing pod requests or limits: the pods use little of the node's memory",
+        }
     return of_object(
         cause,
         node,
-        confidence=_SURE if missed else _OFTEN if len(cited) > 1 else _ONCE,
-        summary=_SUMMARY_PREFIX.format(node=name) + words,
+        confidence=_IMPACT_CONFIDENCE if has_impact else _REPEATED_CONFIDENCE if len(cited) > 1 else _SINGLE_CONFIDENCE,
+        summary=_SUMMARY_PREFIX.format(node=name) + detail,
         evidence=list(dict.fromkeys(cited[-4:])),
         facts={fact: value for fact, value in facts.items() if value and fact in KNOWN[cause]},
-        about=touched(case, node) | suffering,
+        about=touched(case, node) | affected,
     )
 
 
-def _facts(error: KnownError, node: str) -> dict[str, str]:
-    """What is known of it; ``node`` is empty where nobody names it."""
+def _build_facts(error: KnownError, node: str) -> dict[str, str]:
+    """Return the facts for a node error. ``node`` is empty if the node is unknown."""
     facts = {"node": node, "reason": error.name, "remedy": remedy_on(error, node)}
     return facts | {"resource": error.resource, "avoid": error.avoid, "condition": error.condition}
 
 
-def _unknown_to_api(listened: Listened) -> bool:
-    """Whether a program is told that nobody knows it: who signs its token goes by the clock of the control plane."""
-    return any(listened.holding(("unauthorized",)))
+def _has_unauthorized_error(transcript: Listened) -> bool:
+    """Return True if the log contains "unauthorized". Clock skew on the control plane invalidates its tokens."""
+    return any(transcript.holding(("unauthorized",)))
 
 
-def _by_status(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Said]:
+def _scan_node_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
     for node in nodes.values():
         for event in case.events(node):
             if (error := told(fields.text(event, "message"))) is not None:
-                yield _Said(node, error, citing.of_event(event))
+                yield _Occurrence(node, error, citing.of_event(event))
 
 
-def _by_starts(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Said]:
-    """What its runtime says when it can make or end no sandbox, or unpack no image."""
+def _scan_pod_events(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
+    """Yield known errors from pod events about creating or stopping a sandbox or unpacking an image."""
     for _, pod in case.sick:
         node = nodes.get(fields.text(pod, "spec", "nodeName"))
         for event in case.events(pod, "FailedCreatePodSandBox", "FailedKillPod", "Failed") if node is not None else ():
             if node is not None and (error := told(fields.text(event, "message"))) is not None:
-                yield _Said(node, error, citing.of_event(event))
+                yield _Occurrence(node, error, citing.of_event(event))
 
 
-_RESTLESS = KnownError(
+_SANDBOX_CHURN = KnownError(
     "SandboxesRemade",
-    "Let both use systemd on {node}: SystemdCgroup = true for runc in containerd's config.toml, cgroupDriver: systemd "
-    "in the kubelet's configuration; restart both. Until then: kubectl cordon {NODE}",
+    "Use the systemd cgroup driver on {node}: set SystemdCgroup = true for runc in containerd and cgroupDriver: "
+    "systemd in the kubelet, and restart both. Until then: kubectl cordon {NODE}",
     Phrases(()),
     example="",
     unlike="",
     words=(
-        "takes the sandboxes of its pods down again and again, as where kubelet and container runtime manage "
-        "cgroups in different ways (SystemdCgroup)"
+        "keeps recreating pod sandboxes, which suggests a cgroup driver mismatch between the kubelet and the "
+        "container runtime (SystemdCgroup)"
     ),
-    avoid="a change of the programs that end there: elsewhere they run",
+    avoid="changing the applications: they run normally on other nodes",
 )
 """https://kubernetes.io/docs/setup/production-environment/container-runtimes/#cgroup-drivers"""
-_SEVERAL, _REMADE = 3, 3
-"""Workloads on the node, and how often each had a new sandbox; a restart of the machine gives each one."""
+_MIN_WORKLOADS, _MIN_SANDBOX_CHANGES = 3, 3
+"""Thresholds for affected workloads and sandbox changes per pod. A reboot causes only one change per pod."""
 
 
-def _by_sandboxes(case: Case, nodes: Mapping[str, Object]) -> Iterator[Finding]:
-    """Where pods of several workloads end without a reason of their own, on one node alone."""
-    found: dict[str, dict[str, Citation]] = {}
+def _check_sandbox_churn(case: Case, nodes: Mapping[str, Object]) -> Iterator[Finding]:
+    """Yield a finding if the sandboxes of several workloads are repeatedly recreated on a single node."""
+    by_node: dict[str, dict[str, Citation]] = {}
     for workload in case.workloads:
         for pod in workload.living:
             for event in case.events(pod, "SandboxChanged"):
-                if (fields.integer(event, "count") or 1) >= _REMADE:
-                    on = found.setdefault(fields.text(pod, "spec", "nodeName"), {})
-                    on.setdefault(workload.ref, citing.of_event(event))
-    (name, said), *others = found.items() or [("", {})]
-    if not others and len(said) >= _SEVERAL and name in nodes:
-        yield _finding(case, nodes[name], _RESTLESS, [*said.values()])
+                if (fields.integer(event, "count") or 1) >= _MIN_SANDBOX_CHANGES:
+                    by_workload = by_node.setdefault(fields.text(pod, "spec", "nodeName"), {})
+                    by_workload.setdefault(workload.ref, citing.of_event(event))
+    (name, citations), *others = by_node.items() or [("", {})]
+    if not others and len(citations) >= _MIN_WORKLOADS and name in nodes:
+        yield _build_finding(case, nodes[name], _SANDBOX_CHURN, [*citations.values()])
 
 
-def _by_condition(case: Case, node: Object) -> Iterator[Finding]:
-    """Of node-problem-detector, where its words are not known."""
+def _check_conditions(case: Case, node: Object) -> Iterator[Finding]:
+    """Yield a finding for each node-problem-detector condition, with generic advice for unrecognised messages."""
     for n, condition in enumerate(fields.items(node, "status", "conditions")):
         type_, message = fields.text(condition, "type"), clean_line(fields.text(condition, "message"))
-        if condition.get("status") != "True" or not _PROBLEMS.fullmatch(type_):
+        if condition.get("status") != "True" or not _PROBLEM_CONDITIONS.fullmatch(type_):
             continue
-        words = f"reports {type_}: {message}"
-        error = told(message) or KnownError(type_, _REBOOT, Phrases(()), example="", unlike="", words=words)
-        yield _finding(case, node, error, [citing.of_object(node, f"status.conditions[{n}].message")] * 2)
+        detail = f"reports {type_}: {message}"
+        error = told(message) or KnownError(type_, _REBOOT_REMEDY, Phrases(()), example="", unlike="", words=detail)
+        yield _build_finding(case, node, error, [citing.of_object(node, f"status.conditions[{n}].message")] * 2)
 
 
-def _by_daemons(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Said]:
+def _scan_daemon_logs(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
     for workload in case.workloads:
         if workload.kind != "DaemonSet":
             continue
-        for listened in case.listen_to(workload):
-            pod = case.find(kinds.POD, listened.log.namespace, listened.log.pod)
+        for transcript in case.listen_to(workload):
+            pod = case.find(kinds.POD, transcript.log.namespace, transcript.log.pod)
             node = nodes.get(fields.text(pod, "spec", "nodeName"))
             if node is None or not fields.flag(pod, "spec", "hostNetwork"):
                 continue
-            for remark in listened.holding(spoken().texts):
-                error = told(remark.line)
-                if error is not None and (error.for_good or listened.recency(remark.last) >= LATELY):
-                    yield from [_Said(node, error, citing.of_log(listened.log, remark.line), workload)] * min(
-                        remark.count, 2
+            for entry in transcript.holding(spoken().texts):
+                error = told(entry.line)
+                if error is not None and (error.for_good or transcript.recency(entry.last) >= LATELY):
+                    yield from [_Occurrence(node, error, citing.of_log(transcript.log, entry.line), workload)] * min(
+                        entry.count, 2
                     )
 
 
-def _by_notes(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Said]:
+def _scan_notes(case: Case, nodes: Mapping[str, Object]) -> Iterator[_Occurrence]:
     for note in case.evidence.notes:
         if not any(told(line) for line in holding(note.lines, spoken().texts)):
             continue
         for node, line in with_nodes(note, nodes):
             error = told(line)
             if error is not None and _is_recent(line, case.now):
-                yield _Said(node, error, citing.of_note(note, line))
+                yield _Occurrence(node, error, citing.of_note(note, line))
 
 
-def _by_notes_alone(case: Case) -> Iterator[Finding]:
-    """What somebody saved on a node that nobody names."""
+def _check_notes_without_nodes(case: Case) -> Iterator[Finding]:
+    """Yield findings from saved node output when the evidence contains no nodes."""
     for note in case.evidence.notes:
-        heard = [(error, line) for line in holding(note.lines, spoken().texts) if (error := told(line)) is not None]
-        for error, line in heard[-1:]:
+        matches = [(error, line) for line in holding(note.lines, spoken().texts) if (error := told(line)) is not None]
+        for error, line in matches[-1:]:
             cause = error.cause or Cause.NODE_FAULTY
             yield Finding(
                 cause,
                 None,
-                _SURE,
+                _IMPACT_CONFIDENCE,
                 f"the node {error.words}",
                 (citing.of_note(note, line),),
-                {fact: value for fact, value in _facts(error, "").items() if value and fact in KNOWN[cause]},
+                {fact: value for fact, value in _build_facts(error, "").items() if value and fact in KNOWN[cause]},
                 frozenset(reference(pod) for _, pod in case.sick) | {w.ref for w, _ in case.sick},
             )
 
 
-_STAMP = re.compile(r"\b(?P<month>[A-Z][a-z]{2}) +(?P<day>\d{1,2}) (?P<time>\d{2}:\d{2}:\d{2})(?: (?P<year>\d{4})\b)?")
-"""Of dmesg -T, and of syslog, which leaves out the year."""
+_TIMESTAMP = re.compile(
+    r"\b(?P<month>[A-Z][a-z]{2}) +(?P<day>\d{1,2}) (?P<time>\d{2}:\d{2}:\d{2})(?: (?P<year>\d{4})\b)?"
+)
+"""A timestamp from ``dmesg -T`` or syslog. Syslog omits the year."""
 
 
 def _is_recent(line: str, now: datetime) -> bool:
-    """Whether it was said within a day; a line without a time is taken for new."""
-    stamp = _STAMP.search(line[:HEAD])
+    """Return True if the line was logged within a day of ``now`` or has no valid timestamp."""
+    stamp = _TIMESTAMP.search(line[:HEAD])
     if stamp is None:
         return True
     try:
-        written = f"{stamp['month']} {stamp['day']} {stamp['time']} {stamp['year'] or now.year}"
-        at = datetime.strptime(written, "%b %d %H:%M:%S %Y").replace(tzinfo=UTC)
+        text = f"{stamp['month']} {stamp['day']} {stamp['time']} {stamp['year'] or now.year}"
+        logged_at = datetime.strptime(text, "%b %d %H:%M:%S %Y").replace(tzinfo=UTC)
     except ValueError:
         return True
-    return abs(now - at) <= _RECENT
+    return abs(now - logged_at) <= _MAX_LINE_AGE

@@ -1,6 +1,6 @@
-"""What a recording's figures of nodes show at a glance: a table that is full, a clock that is wrong.
+"""Node faults visible in recorded metrics: full kernel tables and clock skew.
 
-Names are those of node_exporter: https://github.com/prometheus/node_exporter
+Metric names are those of node_exporter: https://github.com/prometheus/node_exporter
 """
 
 from __future__ import annotations
@@ -19,37 +19,41 @@ from incident_commander.ports import Object, Series
 
 CLOCK, CONNECTIONS, FILES = "ClockWrong", "ConnectionsUsedUp", "FilesUsedUp"
 """Entries of ``node_errors.toml``."""
-_FULL = {
+_USAGE_METRICS = {
     ("node_nf_conntrack_entries", "node_nf_conntrack_entries_limit"): CONNECTIONS,
     ("node_filefd_allocated", "node_filefd_maximum"): FILES,
 }
-_SHARE = 0.95
-_OFF = re.compile(r"(?:time|clock|timex|ntp|chrony)\w*_(?:offset|minus|skew|drift)\w*", re.IGNORECASE)
-_SECONDS = 1.0
-"""A clock that is wrong by more is felt: tokens and certificates are refused."""
-_REFUSED = next(error.phrases for error in known_errors.ALL if error.name == "ClockOff")
+_EXHAUSTED_RATIO = 0.95
+_CLOCK_OFFSET_METRIC = re.compile(r"(?:time|clock|timex|ntp|chrony)\w*_(?:offset|minus|skew|drift)\w*", re.IGNORECASE)
+_MIN_SKEW_SECONDS = 1.0
+"""Skew of this size can cause tokens and certificates to be rejected."""
+_TOKEN_TIME_ERRORS = next(error.phrases for error in known_errors.ALL if error.name == "ClockOff")
 
 
 def striking(case: Case) -> Iterator[tuple[Object, str, Citation]]:
-    """The node, the name of its error, and the figure or the words that show it."""
-    for (used, limit), error in _FULL.items():
-        most = {node: value for node, _, value in _latest(case, limit)}
-        for node, series, value in _latest(case, used):
-            if (whole := most.get(node)) and value >= _SHARE * whole:
-                yield _node(case, node), error, citing.of_series(used, series, f"{value:.0f} of {whole:.0f}")
-    for node, series, value in _latest(case, "node_timex_sync_status"):
+    """Yield the node, the ``node_errors.toml`` entry name and a citation for each fault found."""
+    for (used, limit), error in _USAGE_METRICS.items():
+        limits = {node: value for node, _, value in _iter_latest_values(case, limit)}
+        for node, series, value in _iter_latest_values(case, used):
+            if (capacity := limits.get(node)) and value >= _EXHAUSTED_RATIO * capacity:
+                yield _get_node(case, node), error, citing.of_series(used, series, f"{value:.0f} of {capacity:.0f}")
+    for node, series, value in _iter_latest_values(case, "node_timex_sync_status"):
         if value == 0:
-            yield _node(case, node), CLOCK, citing.of_series("node_timex_sync_status", series, "0: not synchronised")
-    for name in filter(_OFF.search, case.evidence.series):
-        told = list(_latest(case, name))
-        usual = min((value for _, _, value in told), key=abs, default=0.0)
-        for node, series, value in told:
-            if abs(value - usual) >= _SECONDS:
-                yield _node(case, node), CLOCK, citing.of_series(name, series, f"{value:+.1f} s")
-    yield from _refusing(case)
+            yield (
+                _get_node(case, node),
+                CLOCK,
+                citing.of_series("node_timex_sync_status", series, "0: not synchronised"),
+            )
+    for name in filter(_CLOCK_OFFSET_METRIC.search, case.evidence.series):
+        offsets = list(_iter_latest_values(case, name))
+        baseline = min((value for _, _, value in offsets), key=abs, default=0.0)
+        for node, series, value in offsets:
+            if abs(value - baseline) >= _MIN_SKEW_SECONDS:
+                yield _get_node(case, node), CLOCK, citing.of_series(name, series, f"{value:+.1f} s")
+    yield from _infer_skew_from_logs(case)
 
 
-def _latest(case: Case, name: str) -> Iterator[tuple[str, Series, float]]:
+def _iter_latest_values(case: Case, name: str) -> Iterator[tuple[str, Series, float]]:
     subjects = subjects_of(case)
     for series in case.evidence.series.get(name, ()):
         kind, _, node = subjects.of(series.labels).partition("/")
@@ -57,23 +61,23 @@ def _latest(case: Case, name: str) -> Iterator[tuple[str, Series, float]]:
             yield node, series, series.points[-1][1]
 
 
-def _node(case: Case, name: str) -> Object:
+def _get_node(case: Case, name: str) -> Object:
     return case.find(kinds.NODE, "", name) or {}
 
 
-def _refusing(case: Case) -> Iterator[tuple[Object, str, Citation]]:
-    """Pods of one node alone refuse tokens as too new or too old, and others of the same workload do not."""
+def _infer_skew_from_logs(case: Case) -> Iterator[tuple[Object, str, Citation]]:
+    """Yield a clock error if a workload rejects tokens as expired or not yet valid on just one of its nodes."""
     for workload in case.workloads:
-        saying: dict[str, Citation] = {}
-        listened_to: set[str] = set()
-        for listened in case.listen_to(workload):
-            pod = case.find(kinds.POD, listened.log.namespace, listened.log.pod)
+        errors: dict[str, Citation] = {}
+        checked_nodes: set[str] = set()
+        for transcript in case.listen_to(workload):
+            pod = case.find(kinds.POD, transcript.log.namespace, transcript.log.pod)
             node = fields.text(pod, "spec", "nodeName")
-            listened_to.add(node)
-            for remark in listened.heard(_REFUSED):
-                if remark.count > 1 and listened.recency(remark.last) >= LATELY:
-                    saying[node] = citing.of_log(listened.log, remark.line)
-        found = _node(case, next(iter(saying), ""))
-        if len(saying) == 1 and len(listened_to) > 1 and found:
-            yield found, CLOCK, saying[fields.name(found)]
-            yield found, CLOCK, citing.of_object(found, "metadata.name")
+            checked_nodes.add(node)
+            for entry in transcript.heard(_TOKEN_TIME_ERRORS):
+                if entry.count > 1 and transcript.recency(entry.last) >= LATELY:
+                    errors[node] = citing.of_log(transcript.log, entry.line)
+        suspect = _get_node(case, next(iter(errors), ""))
+        if len(errors) == 1 and len(checked_nodes) > 1 and suspect:
+            yield suspect, CLOCK, errors[fields.name(suspect)]
+            yield suspect, CLOCK, citing.of_object(suspect, "metadata.name")

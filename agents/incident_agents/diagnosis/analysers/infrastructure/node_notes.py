@@ -1,4 +1,4 @@
-"""Which node the lines are about that somebody saved: ``dmesg``, ``journalctl``, ``ps``."""
+"""Attribution of saved ``dmesg``, ``journalctl`` and ``ps`` output to nodes."""
 
 from __future__ import annotations
 
@@ -10,25 +10,25 @@ from incident_commander.ports import Object
 
 
 def with_nodes(note: Note, nodes: Mapping[str, Object]) -> Iterable[tuple[Object, str]]:
-    """Each line with its node: the one that the file or a line above names, or the only one."""
-    called = {alias: node for name, node in nodes.items() for alias in _aliases(name)}
-    here = next(
+    """Yield each line with its node: the last one named in the text or the file name, or the only node."""
+    by_alias = {alias: node for name, node in nodes.items() for alias in _list_aliases(name)}
+    current = next(
         (node for name, node in nodes.items() if re.search(rf"(?<!\w){re.escape(name)}(?!\w)", note.name)), None
     )
-    if here is None and len(nodes) == 1:
-        here = next(iter(nodes.values()))
+    if current is None and len(nodes) == 1:
+        current = next(iter(nodes.values()))
     for line in note.lines:
-        if (named := next((name for name in _NAME.findall(line[:HEAD]) if name in called), None)) is not None:
-            here = called[named]
-        if here is not None:
-            yield here, line
+        if (mention := next((name for name in _HOSTNAME.findall(line[:HEAD]) if name in by_alias), None)) is not None:
+            current = by_alias[mention]
+        if current is not None:
+            yield current, line
 
 
-def _aliases(name: str) -> tuple[str, ...]:
-    """What a machine calls itself: without its domain, or with dashes where its name is an address."""
+def _list_aliases(name: str) -> tuple[str, ...]:
+    """Return the node name and its likely hostname: without the domain, or with dashes if it is an IP address."""
     return name, name.replace(".", "-") if name.replace(".", "").isdecimal() else name.partition(".")[0]
 
 
-_NAME = re.compile(r"[a-z0-9][a-z0-9.-]*[a-z0-9]")
+_HOSTNAME = re.compile(r"[a-z0-9][a-z0-9.-]*[a-z0-9]")
 HEAD = 200
-"""Characters in which a journal, a prompt or a heading names the machine."""
+"""The number of leading characters of a line that are searched for a hostname."""

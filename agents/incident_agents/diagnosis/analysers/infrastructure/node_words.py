@@ -1,4 +1,4 @@
-"""The words by which nodes tell of a fault, and what helps: ``node_errors.toml``."""
+"""Known node errors and their remedies, loaded from ``node_errors.toml``."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ _FILE = Path(__file__).with_name("node_errors.toml")
 
 @cache
 def known() -> tuple[KnownError, ...]:
-    """In the order of the file; of two that a line tells of, the first counts."""
+    """Return the known node errors in file order, which is also their matching priority."""
     return tuple(read(_FILE))
 
 
 @cache
 def spoken() -> Phrases:
-    """All of their phrases."""
+    """Return the combined patterns of all known node errors."""
     return Phrases(pattern for error in known() for pattern in error.phrases.patterns)
 
 
 def told(line: str) -> KnownError | None:
-    """What a line tells of a node."""
+    """Return the first known node error that matches the line, or None."""
     low = line.lower()
     if not any(text in low for text in spoken().texts):
         return None
@@ -32,5 +32,5 @@ def told(line: str) -> KnownError | None:
 
 
 def remedy_on(error: KnownError, node: str, *, otherwise: str = "that node") -> str:
-    """What a person does. Without the name of a node, sentences have ``otherwise`` and commands a placeholder."""
+    """Return the remedy with the node name filled in. Without a name, text uses ``otherwise`` and commands NODE."""
     return error.remedy.replace("{node}", node or otherwise).replace("{NODE}", node or "NODE")

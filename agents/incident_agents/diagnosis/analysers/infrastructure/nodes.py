@@ -1,4 +1,4 @@
-"""A node is not ready or under pressure, and takes its pods with it."""
+"""Nodes that are not ready, cordoned or under resource pressure."""
 
 from __future__ import annotations
 
@@ -36,95 +36,97 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.NODE,), events=True),
 )
 
-_NOBODYS = 44
-"""A sick node on which nothing of what was asked about runs: worth a word, and no explanation."""
-_TOO_FULL = 68
-"""Below what cordons or drains a node: its pods would fill the next one."""
-_EVENTS = 4
-_NOT_PULLED = re.compile(r"Failed to pull image\b")
-_FULL = phrases("DiskFull")
+_UNRELATED_CONFIDENCE = 44
+"""The confidence cap for an unhealthy node that runs none of the workloads being diagnosed."""
+_OVERCOMMITTED_CONFIDENCE = 68
+"""Below the threshold for cordoning or draining, because the pods would just fill the next node."""
+_MAX_EVENTS = 4
+_PULL_FAILED = re.compile(r"Failed to pull image\b")
+_DISK_FULL = phrases("DiskFull")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each node in trouble; whether it matters for the target is for the ranking."""
+    """Yield findings for each unhealthy node. Ranking decides whether they are relevant to the target."""
     for node in known(case):
         ready = fields.condition(node, "Ready")
         if ready and fields.text(ready, "status") != "True":
-            yield _finding(case, node, Cause.NODE_NOT_READY, "Ready", "is not ready", 88)
+            yield _build_finding(case, node, Cause.NODE_NOT_READY, "Ready", "is not ready", 88)
             continue
         for pressure in PRESSURES:
             if fields.condition(node, pressure).get("status") == "True":
-                yield _finding(case, node, Cause.NODE_PRESSURE, pressure, f"reports {pressure}", 84)
+                yield _build_finding(case, node, Cause.NODE_PRESSURE, pressure, f"reports {pressure}", 84)
         if fields.condition(node, "MemoryPressure").get("status") != "True":
-            yield from _overcommitted(case, node)
+            yield from _check_system_oom(case, node)
         if fields.condition(node, "DiskPressure").get("status") != "True":
-            yield from _without_room(case, node)
+            yield from _check_image_disk_space(case, node)
         if fields.flag(node, "spec", "unschedulable") and case.is_target(node):
-            yield _cordoned(node)
+            yield _build_cordoned_finding(node)
 
 
-def _finding(case: Case, node: Object, cause: Cause, type_: str, words: str, confidence: int) -> Finding:
+def _build_finding(case: Case, node: Object, cause: Cause, type_: str, state: str, confidence: int) -> Finding:
     conditions = fields.items(node, "status", "conditions")
-    at = next(n for n, c in enumerate(conditions) if c.get("type") == type_)
-    name, reason = fields.name(node), clean_line(fields.text(conditions[at], "reason"))[:200]
-    here = on_node(case, node)
-    hit = [p for p in here if not pods.ready(p) and pods.phase(p) != "Succeeded"]
-    evidence = [citing.of_object(node, f"status.conditions[{at}].{field}") for field in ("status", "reason", "message")]
+    index = next(n for n, c in enumerate(conditions) if c.get("type") == type_)
+    name, reason = fields.name(node), clean_line(fields.text(conditions[index], "reason"))[:200]
+    node_pods = on_node(case, node)
+    unready_pods = [p for p in node_pods if not pods.ready(p) and pods.phase(p) != "Succeeded"]
+    evidence = [
+        citing.of_object(node, f"status.conditions[{index}].{field}") for field in ("status", "reason", "message")
+    ]
     evidence += [citing.of_event(e) for e in case.events(node)[:2]]
-    evicted = [p for p in here if fields.text(p, "status", "reason") == "Evicted"]
+    evicted = [p for p in node_pods if fields.text(p, "status", "reason") == "Evicted"]
     evidence += [citing.of_object(p, "status.message") for p in evicted[:2]]
     waiting = kept_waiting(case, node)
     evidence += [citing.of_event(event) for _, event in waiting[:2]]
-    kept = f", and it keeps a volume from {fields.name(waiting[0][0])}" if waiting else ""
-    silent = cause is Cause.NODE_NOT_READY and (not reason or conditions[at].get("status") == "Unknown")
-    stuck = [p for p in here if silent and pods.terminating(p)]
+    suffix = f", and it holds a volume needed by {fields.name(waiting[0][0])}" if waiting else ""
+    unreachable = cause is Cause.NODE_NOT_READY and (not reason or conditions[index].get("status") == "Unknown")
+    stuck = [p for p in node_pods if unreachable and pods.terminating(p)]
     if stuck:
         more = f" and {len(stuck) - 1} more stay" if len(stuck) > 1 else " stays"
-        kept = f"; pod {fields.name(stuck[0])}{more} Terminating{kept}"
-    unready = f"; {len(hit)} of its pods are not ready" if len(hit) > len(stuck) else ""
-    unread = not case.evidence.of(kinds.POD)  # whoever shows nothing but a node asks about it
-    used = waiting or unread or any(case.workload_of(p) is not None for p in here)
-    if case.evidence.target is None and not used:
-        confidence = min(confidence, _NOBODYS)
+        suffix = f"; pod {fields.name(stuck[0])}{more} Terminating{suffix}"
+    unready = f"; {len(unready_pods)} of its pods are not ready" if len(unready_pods) > len(stuck) else ""
+    no_pods = not case.evidence.of(kinds.POD)  # with no pods in the evidence, the node is the subject
+    is_relevant = waiting or no_pods or any(case.workload_of(p) is not None for p in node_pods)
+    if case.evidence.target is None and not is_relevant:
+        confidence = min(confidence, _UNRELATED_CONFIDENCE)
     facts = {"node": name, "reason": reason}
     if cause is Cause.NODE_PRESSURE:
         facts["condition"] = type_
-        if type_ == "MemoryPressure" and (hog := outsider(case, node)) is not None:
-            kept, evidence = f"; most of its memory is taken by {hog.words}{kept}", [hog.cited, *evidence]
-            facts["remedy"] = hog.remedy
+        if type_ == "MemoryPressure" and (host_use := outsider(case, node)) is not None:
+            suffix, evidence = f"; most of its memory is used by {host_use.words}{suffix}", [host_use.cited, *evidence]
+            facts["remedy"] = host_use.remedy
     elif waiting:
         # https://kubernetes.io/docs/concepts/cluster-administration/node-shutdown/#non-graceful-node-shutdown
         facts["remedy"] = (
-            f"Start its machine again. If it stays off, have its volumes given back: kubectl taint nodes {name} "
+            f"Start the machine. If it stays powered off, release its volumes: kubectl taint nodes {name} "
             "node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
         )
     elif stuck:
         facts["remedy"] = (
-            "Restart its kubelet, or start its machine. Only if that is off for good, release its pods: "
-            f"kubectl taint nodes {name} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+            "Restart the kubelet or start the machine. Only if it is permanently off, release its pods: kubectl "
+            f"taint nodes {name} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
         )
     return of_object(
         cause,
         node,
         confidence=confidence,
-        summary=f"node {name} {words} ({reason or 'no reason given'}){unready}{kept}",
+        summary=f"node {name} {state} ({reason or 'no reason given'}){unready}{suffix}",
         evidence=evidence,
         facts=facts,
         about=touched(case, node),
     )
 
 
-def _overcommitted(case: Case, node: Object) -> Iterator[Finding]:
-    """Memory ran out faster than the kubelet could report pressure, and containers were killed below their limits."""
+def _check_system_oom(case: Case, node: Object) -> Iterator[Finding]:
+    """Yield a finding if a system OOM killed containers below their limits before the kubelet reported pressure."""
     events = memory_ran_out(case, fields.name(node))
     killed = [
-        (pod, container, ended[0])
+        (pod, container, termination[0])
         for pod in (on_node(case, node) if events else ())
         for container in pods.containers(pod)
-        if (ended := container.termination()) is not None
-        and fields.integer(ended[1], "exitCode") == _KILLED
-        and (fields.text(ended[1], "reason") == "Error" or killed_for_node(case, pod, container.name))
-        and case.fresh(fields.moment(ended[1], "finishedAt"))
+        if (termination := container.termination()) is not None
+        and fields.integer(termination[1], "exitCode") == _SIGKILL_EXIT_CODE
+        and (fields.text(termination[1], "reason") == "Error" or killed_for_node(case, pod, container.name))
+        and case.fresh(fields.moment(termination[1], "finishedAt"))
     ]
     if not killed:
         return
@@ -132,40 +134,50 @@ def _overcommitted(case: Case, node: Object) -> Iterator[Finding]:
     evidence = [citing.of_event(events[0]), citing.of_object(pod, f"{path}.exitCode")]
     if fields.text(container.spec, "resources", "requests", "memory"):
         evidence.append(citing.of_object(pod, f"{container.spec_path}.resources.requests.memory"))
-    name, hog = fields.name(node), outsider(case, node)
-    if hog is None and (greedy := _greediest(case, node)) is not None:
-        yield _taken(case, node, *greedy, killed=[pod for pod, _, _ in killed], evidence=evidence)
+    name, host_use = fields.name(node), outsider(case, node)
+    if host_use is None and (consumer := _find_top_unlimited_container(case, node)) is not None:
+        yield _build_unlimited_container_finding(
+            case, node, *consumer, killed=[pod for pod, _, _ in killed], evidence=evidence
+        )
         return
-    whose = f"most of it is taken by {hog.words}" if hog is not None else "its pods use more than they request"
+    detail = (
+        f"most of the memory is used by {host_use.words}"
+        if host_use is not None
+        else "its pods use more than they request"
+    )
     yield of_object(
         Cause.NODE_PRESSURE,
         node,
-        confidence=_TOO_FULL,
+        confidence=_OVERCOMMITTED_CONFIDENCE,
         summary=(
             f"node {name} ran out of memory, and containers that were below their own limits were killed "
-            f"({fields.name(pod)}/{container.name}): {whose}"
+            f"({fields.name(pod)}/{container.name}): {detail}"
         ),
         evidence=evidence,
         facts={
             "node": name,
             "reason": "SystemOOM",
             "condition": "MemoryPressure",
-            "remedy": hog.remedy if hog is not None else "Raise the requests to what is used, or add nodes.",
-            "avoid": "higher limits: the node fills up even sooner",
+            "remedy": host_use.remedy
+            if host_use is not None
+            else "Raise memory requests to match actual usage, or add nodes.",
+            "avoid": "raising limits: the node would fill up even sooner",
         },
         about=touched(case, node) | {reference(p) for p, _, _ in killed},
     )
 
 
-_KILLED = 137
-_MUCH = 0.25
-"""Of what the node has: a container without a limit that uses more is who leaves the others none."""
+_SIGKILL_EXIT_CODE = 137
+_MIN_MEMORY_RATIO = 0.25
+"""The fraction of node memory that a container without a limit must use to be considered the cause."""
 
 
-def _greediest(case: Case, node: Object) -> tuple[Workload, Object, pods.Container, float, Citation] | None:
-    """Of its containers without a limit of memory the one that uses most."""
-    whole = float(fields.quantity(node, "status", "capacity", "memory") or 0)
-    found = []
+def _find_top_unlimited_container(
+    case: Case, node: Object
+) -> tuple[Workload, Object, pods.Container, float, Citation] | None:
+    """Return the container without a memory limit that has the highest peak usage, if that usage is significant."""
+    capacity = float(fields.quantity(node, "status", "capacity", "memory") or 0)
+    candidates = []
     for pod in on_node(case, node):
         workload = case.workload_of(pod)
         for container in pods.containers(pod) if workload is not None else ():
@@ -174,12 +186,14 @@ def _greediest(case: Case, node: Object) -> tuple[Workload, Object, pods.Contain
             points, cite = working_set(case, workload, pod, container.name)
             if cite is not None and len(points):
                 used = float(samples(points)[1].max())
-                found.append((workload, pod, container, used, cite(f"{format_memory(int(used))} ({container.name})")))
-    most = max(found, key=lambda one: one[3], default=None)
-    return most if most is not None and whole and most[3] >= _MUCH * whole else None
+                candidates.append(
+                    (workload, pod, container, used, cite(f"{format_memory(int(used))} ({container.name})"))
+                )
+    largest = max(candidates, key=lambda candidate: candidate[3], default=None)
+    return largest if largest is not None and capacity and largest[3] >= _MIN_MEMORY_RATIO * capacity else None
 
 
-def _taken(
+def _build_unlimited_container_finding(
     case: Case,
     node: Object,
     workload: Workload,
@@ -191,7 +205,7 @@ def _taken(
     killed: Sequence[Object],
     evidence: Sequence[Citation],
 ) -> Finding:
-    """A program without a limit takes the memory of its node, and the kernel ends others for it."""
+    """Build the finding for a container without a memory limit that caused others on its node to be OOM-killed."""
     size = format_memory(int(used) // _MIB * _MIB)
     return of_workload(
         Cause.MEMORY_LEAK,
@@ -200,15 +214,15 @@ def _taken(
         container.name,
         confidence=90,
         summary=(
-            f"container {container.name} has no memory limit and takes {size} of node {fields.name(node)}, so that the "
-            f"kernel ends others there ({fields.name(killed[0])})"
+            f"container {container.name} has no memory limit and uses {size} on node {fields.name(node)}, so the "
+            f"kernel is killing other containers ({fields.name(killed[0])})"
         ),
         evidence=[cited, *evidence],
         facts={
             "peakMemory": size,
             "remedy": (
                 f"Restart that pod to free the memory: kubectl delete pod {fields.name(pod)} "
-                f"-n {fields.namespace(pod)}. Then give {container.name} a limit, and see why it keeps so much."
+                f"-n {fields.namespace(pod)}. Then give {container.name} a memory limit and investigate its usage."
             ),
         },
         about=[*killed, *(w for p in killed if (w := case.workload_of(p)) is not None), node],
@@ -218,39 +232,41 @@ def _taken(
 _MIB = 1024 * 1024
 
 
-def _without_room(case: Case, node: Object) -> Iterator[Finding]:
-    """An image does not fit on the node's disk, which the kubelet calls full only at its own threshold."""
+def _check_image_disk_space(case: Case, node: Object) -> Iterator[Finding]:
+    """Yield a finding if an image pull runs out of disk space before the kubelet reports DiskPressure."""
     waiting = [
         (pod, event)
         for pod in on_node(case, node)
-        for event in case.events(pod, "Failed")[:_EVENTS]
-        if not pods.ready(pod) and _NOT_PULLED.match(said := fields.text(event, "message")) and _FULL.search(said)
+        for event in case.events(pod, "Failed")[:_MAX_EVENTS]
+        if not pods.ready(pod)
+        and _PULL_FAILED.match(message := fields.text(event, "message"))
+        and _DISK_FULL.search(message)
     ]
     if waiting:
         name, (pod, event) = fields.name(node), waiting[0]
         yield of_object(
             Cause.NODE_PRESSURE,
             node,
-            confidence=_TOO_FULL,
-            summary=f"the disk of node {name} has no room for an image that {fields.name(pod)} needs",
+            confidence=_OVERCOMMITTED_CONFIDENCE,
+            summary=f"node {name} has too little disk space for an image that {fields.name(pod)} needs",
             evidence=(citing.of_event(event),),
             facts={
                 "node": name,
                 "reason": "NoSpaceLeft",
                 "condition": "DiskPressure",
-                "remedy": f"Free space on node {name} (crictl rmi --prune removes unused images), or give it more.",
+                "remedy": f"Free space on node {name} (crictl rmi --prune removes unused images), or expand its disk.",
             },
             about=[pod for pod, _ in waiting],
         )
 
 
-def _cordoned(node: Object) -> Finding:
+def _build_cordoned_finding(node: Object) -> Finding:
     name = fields.name(node)
     return of_object(
         Cause.NODE_CORDONED,
         node,
         confidence=62,
-        summary=f"node {name} is ready but cordoned: no new pod is put there",
+        summary=f"node {name} is ready but cordoned: no new pods are scheduled on it",
         evidence=(citing.of_object(node, "spec.unschedulable"),),
         facts={"node": name},
     )

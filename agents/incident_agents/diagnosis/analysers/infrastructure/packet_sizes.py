@@ -1,4 +1,4 @@
-"""Small packets pass and large ones do not: by pings that somebody saved, with their size and ``-M do``."""
+"""MTU mismatches, detected from saved ``ping -M do -s SIZE`` output in which only large packets are lost."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from incident_commander.ports import Object
 
 _PING = re.compile(r"\bping\b.*\s-M do\b.*?-s (?P<size>\d{2,5})|\bping\b.*?-s (?P<first>\d{2,5}).*\s-M do\b")
 _LOST = re.compile(r"(?P<share>\d{1,3})(?:\.\d+)?% packet loss")
-_HEADERS, _TUNNEL = 28, 50
-"""Bytes of IP and ICMP around what a ping carries, and those that VXLAN adds."""
+_HEADER_BYTES, _VXLAN_BYTES = 28, 50
+"""The size of the IP and ICMP headers, and the overhead of VXLAN."""
 
 
 def too_large(case: Case) -> Iterator[Finding]:
-    """One finding for each node from which large packets do not arrive."""
+    """Yield a finding for each node whose small pings succeed while its large ones are lost."""
     nodes = {fields.name(node): node for node in case.evidence.of(kinds.NODE)}
     for note in case.evidence.notes:
         if not any("ping" in line for line in note.lines):
@@ -32,35 +32,38 @@ def too_large(case: Case) -> Iterator[Finding]:
         by_node: dict[str, tuple[Object, dict[int, tuple[bool, Citation]]]] = {}
         size = 0
         for node, line in with_nodes(note, nodes):
-            if (asked := _PING.search(line)) is not None:
-                size = int(asked["size"] or asked["first"])
+            if (command := _PING.search(line)) is not None:
+                size = int(command["size"] or command["first"])
             elif size and (lost := _LOST.search(line)) is not None:
                 passed = int(lost["share"]) < 100
                 by_node.setdefault(fields.name(node), (node, {}))[1][size] = passed, citing.of_note(note, line)
                 size = 0
-        for node, told in by_node.values():
-            passing, failing = ({s: c for s, (ok, c) in told.items() if ok is wanted} for wanted in (True, False))
+        for node, results in by_node.values():
+            passing, failing = ({s: c for s, (ok, c) in results.items() if ok is outcome} for outcome in (True, False))
             if passing and failing and max(passing) < min(failing):
-                yield _finding(case, node, max(passing), [*passing.values(), failing[min(failing)]])
+                yield _build_finding(case, node, max(passing), [*passing.values(), failing[min(failing)]])
 
 
-def _finding(case: Case, node: Object, most: int, evidence: list[Citation]) -> Finding:
-    name, way = fields.name(node), most + _HEADERS
-    here = [case.by_ref[ref] for ref in sorted(placed(case).get(reference(node), ()))]
-    suffering = {w.ref for workload in here for w in felt(case, workload)}
+def _build_finding(case: Case, node: Object, max_payload: int, evidence: list[Citation]) -> Finding:
+    name, path_mtu = fields.name(node), max_payload + _HEADER_BYTES
+    workloads = [case.by_ref[ref] for ref in sorted(placed(case).get(reference(node), ()))]
+    affected = {w.ref for workload in workloads for w in felt(case, workload)}
     return of_object(
         Cause.PACKET_LOSS,
         node,
-        confidence=92 if suffering else 66,
-        summary=f"packets of more than {way} bytes from node {name} do not arrive, small ones do: its MTU is larger "
-        "than the "
-        "way to other nodes allows, so that large answers hang",
+        confidence=92 if affected else 66,
+        summary=(
+            f"packets of more than {path_mtu} bytes from node {name} are dropped: its MTU exceeds the path MTU to "
+            "other nodes, so large responses hang"
+        ),
         evidence=evidence[-4:],
         facts={
             "node": name,
-            "remedy": f"Set the MTU of the interface of {name} that leads to the others to {way}, and that of the pod "
-            f"network to {way - _TUNNEL} (VXLAN); then restart the network plugin's pod there.",
-            "avoid": "longer time-outs: what is too large never arrives",
+            "remedy": (
+                f"Set the MTU of the cluster-facing interface of {name} to {path_mtu} and the pod network MTU to "
+                f"{path_mtu - _VXLAN_BYTES} (VXLAN). Then restart the network plugin pod on the node."
+            ),
+            "avoid": "raising timeouts: oversized packets never arrive",
         },
-        about=suffering,
+        about=affected,
     )

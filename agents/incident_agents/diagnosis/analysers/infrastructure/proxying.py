@@ -1,4 +1,4 @@
-"""From one node Services do not answer, though they are well and answer elsewhere: the node's proxying of Services."""
+"""Healthy Services that are unreachable from a single node, which points to that node's kube-proxy."""
 
 from __future__ import annotations
 
@@ -29,108 +29,115 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.NODE, kinds.SERVICE), logs=True),
 )
 
-_NO_ANSWER = phrases("ConnectionRefused", "NetworkUnreachable", "Timeout")
+_CONNECTION_FAILED = phrases("ConnectionRefused", "NetworkUnreachable", "Timeout")
 _LOOKUP = re.compile(r"\blookup |resol(?!ution delay)", re.IGNORECASE)
-"""A resolver that does not answer in time is no address that does not."""
-_EXPIRED = phrases("ConnectExpired")
-_OFTEN = 3
+"""Distinguishes a DNS timeout from a timeout of the Service itself."""
+_CONNECT_TIMEOUT = phrases("ConnectExpired")
+_MIN_ERRORS = 3
 
 
 @dataclass
-class _Cut:
-    """What the workloads of one node miss: Services by their names, and by their addresses."""
+class _NodeFailures:
+    """The failing clients on one node, and their DNS and connection errors by Service."""
 
     callers: dict[str, Workload] = field(default_factory=dict)
     unresolved: dict[str, list[Complaint]] = field(default_factory=dict)
-    silent: dict[str, list[Complaint]] = field(default_factory=dict)
+    unreachable: dict[str, list[Complaint]] = field(default_factory=dict)
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding, when all that complain about several healthy Services, until now, run on one and the same node."""
-    cut: dict[str, _Cut] = {}
+    """Yield a finding if all clients that currently fail to reach several healthy Services run on the same node."""
+    by_node: dict[str, _NodeFailures] = {}
     for workload in case.workloads:
-        named = ((case.service_at(c.address, workload.namespace), c) for c in case.complaints[workload.ref])
-        for service, complaint in (*named, *_nameless(case, workload)):
-            if service is not None and complaint.at >= NOW and endpoints.ready(case, service):
-                for place in _nodes(workload):
-                    _note(case, cut.setdefault(place, _Cut()), workload, service, complaint)
-    if len(cut) != 1:
+        addressed = ((case.service_at(c.address, workload.namespace), c) for c in case.complaints[workload.ref])
+        for service, error in (*addressed, *_find_database_timeouts(case, workload)):
+            if service is not None and error.at >= NOW and endpoints.ready(case, service):
+                for node_name in _get_node_names(workload):
+                    _record_error(case, by_node.setdefault(node_name, _NodeFailures()), workload, service, error)
+    if len(by_node) != 1:
         return
-    name, found = next(iter(cut.items()))
+    name, failures = next(iter(by_node.items()))
     node = case.find(kinds.NODE, "", name)
-    elsewhere = any(_nodes(w) - {name} for w in case.workloads)  # who runs there could complain as well
-    if node is not None and elsewhere and (sure := _sure(case, found)):
-        yield _finding(case, node, found, sure)
+    has_other_nodes = any(_get_node_names(w) - {name} for w in case.workloads)  # needed for comparison
+    if node is not None and has_other_nodes and (confidence := _score_confidence(case, failures)):
+        yield _build_finding(case, node, failures, confidence)
 
 
-def _nameless(case: Case, workload: Workload) -> Iterator[tuple[Object, Complaint]]:
-    """Time-outs of a database driver that keeps the address to itself: of the only database that the workload knows."""
-    known = [s for s in known_services(case, workload).values() if kind_of_service(case, s)]
-    if len(known) != 1:
+def _find_database_timeouts(case: Case, workload: Workload) -> Iterator[tuple[Object, Complaint]]:
+    """Yield driver timeouts that omit the address, attributed to the workload's only database Service."""
+    databases = [s for s in known_services(case, workload).values() if kind_of_service(case, s)]
+    if len(databases) != 1:
         return
-    address = Address(fields.name(known[0]), None)
-    for listened in case.listen_to(workload):
-        log = listened.log
-        for remark in listened.heard(_EXPIRED) if not log.previous else ():
-            for place in remark.places[-_OFTEN:]:
-                yield known[0], Complaint(address, log, log.lines[place], listened.recency(place))
+    address = Address(fields.name(databases[0]), None)
+    for transcript in case.listen_to(workload):
+        log = transcript.log
+        for entry in transcript.heard(_CONNECT_TIMEOUT) if not log.previous else ():
+            for index in entry.places[-_MIN_ERRORS:]:
+                yield databases[0], Complaint(address, log, log.lines[index], transcript.recency(index))
 
 
-def _nodes(workload: Workload) -> set[str]:
+def _get_node_names(workload: Workload) -> set[str]:
     return {fields.text(p, "spec", "nodeName") for p in workload.living} - {""}
 
 
-def _note(case: Case, cut: _Cut, workload: Workload, service: Object, complaint: Complaint) -> None:
-    if complaint.of_name or _LOOKUP.search(complaint.line):
-        missed = cut.unresolved
-    elif _NO_ANSWER.search(complaint.line) and (
-        is_ip(complaint.address.host) or _answers_elsewhere(case, service, _nodes(workload))
+def _record_error(case: Case, failures: _NodeFailures, workload: Workload, service: Object, error: Complaint) -> None:
+    if error.of_name or _LOOKUP.search(error.line):
+        by_service = failures.unresolved
+    elif _CONNECTION_FAILED.search(error.line) and (
+        is_ip(error.address.host) or _is_reachable_elsewhere(case, service, _get_node_names(workload))
     ):
-        missed = cut.silent
+        by_service = failures.unreachable
     else:
         return
-    cut.callers[workload.ref] = workload
-    missed.setdefault(reference(service), []).append(complaint)
+    failures.callers[workload.ref] = workload
+    by_service.setdefault(reference(service), []).append(error)
 
 
-def _answers_elsewhere(case: Case, service: Object, here: set[str]) -> bool:
-    """Whether somebody on another node calls a Service and does not complain: it is not the Service that is slow."""
-    behind = behind_service(case, service)
-    complaining = {w.ref for w, c in case.complaints_about.get(reference(service), ()) if c.at >= NOW}
-    known = calls(case) if behind is not None else {}
-    callers = [ref for ref, called in known.items() if behind is not None and behind.ref in called]
-    return any(ref not in complaining and _nodes(case.by_ref[ref]) - here for ref in callers)
+def _is_reachable_elsewhere(case: Case, service: Object, node_names: set[str]) -> bool:
+    """Return True if a client on another node calls the Service without errors, which rules out the Service."""
+    backend = behind_service(case, service)
+    failing = {w.ref for w, c in case.complaints_about.get(reference(service), ()) if c.at >= NOW}
+    call_graph = calls(case) if backend is not None else {}
+    callers = [ref for ref, callees in call_graph.items() if backend is not None and backend.ref in callees]
+    return any(ref not in failing and _get_node_names(case.by_ref[ref]) - node_names for ref in callers)
 
 
-def _sure(case: Case, cut: _Cut) -> int:
-    """Names and addresses both: the cluster's DNS is a Service like the others.
+def _score_confidence(case: Case, failures: _NodeFailures) -> int:
+    """Return the confidence that the node's Service proxy is at fault, or 0.
 
-    Else several must complain, and of several Services: who waits itself for another is late because of that one.
+    DNS and connection errors together are strong evidence, because cluster DNS is also a Service. Otherwise several
+    clients must fail on several Services, not counting Services whose backend is itself a failing client.
     """
-    often = sum(len(said) for said in (*cut.unresolved.values(), *cut.silent.values())) >= _OFTEN
-    services = cut.unresolved.keys() | cut.silent.keys()
-    if not often or len(services) < 2:
+    repeated = (
+        sum(len(errors) for errors in (*failures.unresolved.values(), *failures.unreachable.values())) >= _MIN_ERRORS
+    )
+    services = failures.unresolved.keys() | failures.unreachable.keys()
+    if not repeated or len(services) < 2:
         return 0
-    if cut.unresolved and cut.silent:
+    if failures.unresolved and failures.unreachable:
         return 80
-    waiting = {
+    cascading = {
         reference(service)
         for service in case.evidence.of(kinds.SERVICE)
-        if (behind := behind_service(case, service)) is not None and behind.ref in cut.callers
+        if (backend := behind_service(case, service)) is not None and backend.ref in failures.callers
     }
-    return 64 if len(cut.callers) > 1 and len(services - waiting) > 1 else 0
+    return 64 if len(failures.callers) > 1 and len(services - cascading) > 1 else 0
 
 
-def _finding(case: Case, node: Object, cut: _Cut, sure: int) -> Finding:
-    services = sorted({ref.rsplit("/", 1)[-1] for ref in (*cut.unresolved, *cut.silent)})
-    said = [group[-1] for missed in (cut.unresolved, cut.silent) for group in list(missed.values())[:2]]
-    name, callers = fields.name(node), ", ".join(sorted(cut.callers))
+def _build_finding(case: Case, node: Object, failures: _NodeFailures, confidence: int) -> Finding:
+    services = sorted({ref.rsplit("/", 1)[-1] for ref in (*failures.unresolved, *failures.unreachable)})
+    errors = [
+        group[-1]
+        for by_service in (failures.unresolved, failures.unreachable)
+        for group in list(by_service.values())[:2]
+    ]
+    name, callers = fields.name(node), ", ".join(sorted(failures.callers))
     return of_object(
         Cause.KUBE_PROXY_DOWN,
         node,
-        confidence=sure,
-        summary=f"on node {name} alone, {', '.join(services[:4])} do not answer {callers}, though they are well",
-        evidence=(*(citing.of_log(c.log, c.line) for c in said), citing.of_object(node, "metadata.name")),
-        facts={"node": name, "reason": "Services do not answer on this node alone"},
-        about=touched(case, node) | cut.callers.keys(),
+        confidence=confidence,
+        summary=f"healthy Services {', '.join(services[:4])} are unreachable for {callers}, only on node {name}",
+        evidence=(*(citing.of_log(c.log, c.line) for c in errors), citing.of_object(node, "metadata.name")),
+        facts={"node": name, "reason": "Services are unreachable from this node only"},
+        about=touched(case, node) | failures.callers.keys(),
     )

@@ -1,4 +1,4 @@
-"""Services of nodes as systemd sees them, when somebody saved ``systemctl status`` beside the objects."""
+"""Stopped systemd units on nodes, parsed from saved ``systemctl status`` output."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ _UNIT = re.compile(r"(?P<unit>[A-Za-z0-9@_.-]{1,80})\.service\b")
 _ACTIVE = re.compile(r"^\s*Active: (?P<state>inactive|failed|activating|deactivating)\b")
 _NODE = re.compile(r"^\s*(?:Node|Host(?:name)?): (?P<node>\S{1,253})")
 _DISABLED = re.compile(r"^\s*Loaded: .*(?:; disabled;|masked|not-found)")
-_HEAD = 20
-"""The state stands in the first lines; what follows is the journal."""
+_HEADER_LINES = 20
+"""The unit state is in the first lines; the rest is journal output."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unit:
-    """A unit that does not run though it is enabled. ``lines`` are the note's own words."""
+    """A systemd unit that is enabled but not running."""
 
     node: Object
     name: str
@@ -32,18 +32,18 @@ class Unit:
 
 
 def stopped(case: Case) -> Iterator[Unit]:
-    """Every unit of a known node that is not running."""
+    """Yield each enabled unit that is not running on a known node."""
     nodes = {fields.name(n): n for n in case.evidence.of(kinds.NODE)}
     for note in case.evidence.notes:
-        found = _read(note, nodes)
-        if found is not None:
-            yield found
+        unit = _parse_status(note, nodes)
+        if unit is not None:
+            yield unit
 
 
-def _read(note: Note, nodes: dict[str, Object]) -> Unit | None:
+def _parse_status(note: Note, nodes: dict[str, Object]) -> Unit | None:
     unit = node = state = None
     cited: list[Citation] = []
-    for line in note.lines[:_HEAD]:
+    for line in note.lines[:_HEADER_LINES]:
         if _DISABLED.search(line):
             return None
         if unit is None and (match := _UNIT.search(line)) is not None:
@@ -55,7 +55,7 @@ def _read(note: Note, nodes: dict[str, Object]) -> Unit | None:
             state = match["state"]
             cited.append(citing.of_note(note, line))
     if node is None:
-        # The name of the file says it: PREFIX.NODE.UNIT
+        # Fall back to the file name, which has the form PREFIX.NODE.UNIT.
         node = next((n for name, n in nodes.items() if f".{name}." in f".{note.name}."), None)
     if unit is None or node is None or state is None:
         return None

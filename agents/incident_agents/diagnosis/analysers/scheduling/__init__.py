@@ -1,4 +1,4 @@
-"""Pods that find no node."""
+"""Analysers for pods that cannot be scheduled."""
 
 from incident_commander.moved import names_of
 

@@ -1,7 +1,7 @@
-"""A claim finds no volume: which of its wishes no volume meets.
+"""PersistentVolumeClaims that cannot be provisioned or bound.
 
-A claim that nothing provisions for binds to a volume that exists: of its class, with its access modes, large enough,
-with the labels of its selector, and free. The volume that comes closest is the one that was meant.
+Without dynamic provisioning, a claim binds to a free volume with a matching class, access modes, size and labels. The
+volume with the fewest mismatches is assumed to be the intended one.
 """
 
 from __future__ import annotations
@@ -33,53 +33,55 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.PERSISTENT_VOLUME_CLAIM, kinds.PERSISTENT_VOLUME), events=True),
 )
 
-_OF_CLAIMS = re.compile(r"persistent ?volume", re.IGNORECASE)
-"""In what the scheduler says of a pod: that it waits for its claims, and not they for it."""
-_BAD = ("ProvisioningFailed", "FailedBinding", "VolumeMismatch", "ClaimLost", "ClaimMisbound")
+_MENTIONS_VOLUME = re.compile(r"persistent ?volume", re.IGNORECASE)
+"""Matches scheduler messages in which the pod waits for its claims, rather than the reverse."""
+_FAILURE_REASONS = ("ProvisioningFailed", "FailedBinding", "VolumeMismatch", "ClaimLost", "ClaimMisbound")
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each claim that waits for a volume and should not."""
+    """Yield a finding for each claim that is Lost or unexpectedly Pending."""
     for claim in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM):
         phase = fields.text(claim, "status", "phase")
-        if phase in ("Pending", "Lost") and (found := _unbound(case, claim, phase)) is not None:
-            yield found
+        if phase in ("Pending", "Lost") and (finding := _check_unbound_claim(case, claim, phase)) is not None:
+            yield finding
 
 
 @dataclass(frozen=True, slots=True)
-class _Why:
+class _Explanation:
     reason: str
-    words: str
+    detail: str
     confidence: int
     volume: str
     evidence: tuple[Citation, ...]
     remedy: str = ""
 
 
-_REFUSALS = (
+_PROVISIONER_ERRORS = (
     Failure(
         "VolumeDriverBusy",
         "",
         Remedy(
-            explanation="Its driver still waits for an earlier attempt:",
-            action="look at the storage behind StorageClass {class}, which does not answer or has no "
-            "healthy disks (Ceph: ceph status; else the log of the driver's provisioner).",
+            explanation="The driver is still waiting for an earlier operation.",
+            action=(
+                "Check whether the backend of StorageClass {class} is responding and has healthy disks (Ceph: ceph "
+                "status; otherwise the provisioner log)."
+            ),
         ),
     ),
     Failure(
         "StorageFull",
         "",
         Remedy(
-            explanation="The storage behind StorageClass {class} has no room:",
-            action="free some, add disks, or ask for less.",
+            explanation="The backend of StorageClass {class} is full.",
+            action="Free space, add disks, or request a smaller volume.",
         ),
     ),
     Failure(
         "StorageRefused",
         "",
         Remedy(
-            "Let the driver of StorageClass {class} create volumes: its cloud identity lacks that "
-            "right (on AWS the policy AmazonEBSCSIDriverPolicy for its ServiceAccount).",
+            "Grant the driver of StorageClass {class} the cloud permission to create volumes (AWS: "
+            "AmazonEBSCSIDriverPolicy for its ServiceAccount).",
             target="StorageClass/{class}",
         ),
     ),
@@ -87,8 +89,7 @@ _REFUSALS = (
         "StorageSecretMissing",
         "",
         Remedy(
-            "Create the Secret that the parameters of StorageClass {class} name "
-            "(provisioner-secret-name), or correct them.",
+            "Create the Secret named by provisioner-secret-name in StorageClass {class}, or correct that parameter.",
             target="StorageClass/{class}",
         ),
     ),
@@ -96,20 +97,19 @@ _REFUSALS = (
         "StorageParameterWrong",
         "",
         Remedy(
-            "Correct the parameters of StorageClass {class}: its driver does not know or accept what "
-            "the message names.",
+            "Correct the parameters of StorageClass {class}: the driver rejects the one named in the error.",
             target="StorageClass/{class}",
         ),
     ),
 )
-"""Why a provisioner makes no volume, in its own words."""
+"""Known provisioner errors and their remedies."""
 
 
-_IN_VAIN = re.compile(r"find available persistent volumes to bind|binding volumes: context deadline exceeded")
+_BINDING_FAILED = re.compile(r"find available persistent volumes to bind|binding volumes: context deadline exceeded")
 
 
-def _pinned(case: Case, claim: Object) -> _Why | None:
-    """Who names his node leaves out the scheduler, for whom such a claim waits.
+def _explain_node_name(case: Case, claim: Object) -> _Explanation | None:
+    """Explain a WaitForFirstConsumer claim whose workload sets nodeName and so bypasses the scheduler.
 
     https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/#nodename
     """
@@ -117,135 +117,165 @@ def _pinned(case: Case, claim: Object) -> _Why | None:
         template = fields.mapping(workload.object, "spec", "template")
         node = fields.text(template, "spec", "nodeName")
         if node and workload.namespace == fields.namespace(claim) and fields.name(claim) in claims_of(template):
-            return _Why(
+            return _Explanation(
                 "NodeNameSet",
-                f"it waits for the scheduler, whom {workload.ref} leaves out by its nodeName",
+                f"it is waiting for the scheduler, which {workload.ref} bypasses by setting nodeName",
                 90,
                 "",
                 (citing.of_object(workload.object, "spec.template.spec.nodeName"),),
                 Remedy(
-                    f"Take nodeName out of {workload.short}, and use nodeSelector: kubernetes.io/hostname: {node}.",
+                    f"Remove nodeName from {workload.short}, and use nodeSelector: kubernetes.io/hostname: {node}.",
                     target=workload.short,
                 ),
             )
     return None
 
 
-def _unbound(case: Case, claim: Object, phase: str) -> Finding | None:
-    users = case.topology.pods_of(claim)
+def _check_unbound_claim(case: Case, claim: Object, phase: str) -> Finding | None:
+    consumers = case.topology.pods_of(claim)
     events = case.events(claim)
-    bad = [e for e in events if fields.text(e, "reason") in _BAD]
-    wrong = _undriven(case, claim) or _why(case, claim)
-    if not bad and phase == "Pending":
-        waits = any(fields.text(e, "reason") == "WaitForFirstConsumer" for e in events)
-        # Whether the scheduler looked for a pod's volumes already, and found none on any node.
-        told = [fields.text(e, "message") for p in users for e in case.events(p, "FailedScheduling")]
-        in_vain = wrong is not None and any(map(_IN_VAIN.search, told))
-        elsewhere = wrong is None and bool(told) and not any(map(_OF_CLAIMS.search, told))
-        pinned = _pinned(case, claim) if waits else None
-        wrong = pinned or wrong
-        sure = wrong is not None and wrong.reason in ("VolumeReleased", "DriverMissing")
-        if pinned is None and not sure and (not users or (waits and not in_vain) or elsewhere):
-            return None  # waits for a pod, as it should
-    users = users or _waiting_for(case, claim)
+    failures = [e for e in events if fields.text(e, "reason") in _FAILURE_REASONS]
+    problem = _explain_missing_driver(case, claim) or _explain_static_binding(case, claim)
+    if not failures and phase == "Pending":
+        awaits_consumer = any(fields.text(e, "reason") == "WaitForFirstConsumer" for e in events)
+        # Check whether the scheduler already failed to find a volume on any node.
+        scheduler_messages = [fields.text(e, "message") for p in consumers for e in case.events(p, "FailedScheduling")]
+        binding_failed = problem is not None and any(map(_BINDING_FAILED.search, scheduler_messages))
+        unrelated = (
+            problem is None and bool(scheduler_messages) and not any(map(_MENTIONS_VOLUME.search, scheduler_messages))
+        )
+        pinned = _explain_node_name(case, claim) if awaits_consumer else None
+        problem = pinned or problem
+        conclusive = problem is not None and problem.reason in ("VolumeReleased", "DriverMissing")
+        if (
+            pinned is None
+            and not conclusive
+            and (not consumers or (awaits_consumer and not binding_failed) or unrelated)
+        ):
+            return None  # normal: the claim is waiting for a pod
+    consumers = consumers or _infer_waiting_pods(case, claim)
     class_name = fields.text(claim, "spec", "storageClassName")
-    said = clean_line(fields.text(bad[0], "message"))[:300] if bad else ""
-    refused, known = recognised(said, _REFUSALS), told_by_product(said)
-    by_cloud = tools.refused_by_cloud(claim, said).get("remedy", "") if said and refused is None else ""
-    why = wrong or _Why(
-        fields.text(bad[0], "reason") if bad else phase,
-        said + (known.meaning if known else "") or "no volume was found for it",
-        86 if bad else 76,
+    message = clean_line(fields.text(failures[0], "message"))[:300] if failures else ""
+    provisioner_error, known_error = recognised(message, _PROVISIONER_ERRORS), told_by_product(message)
+    cloud_remedy = (
+        tools.refused_by_cloud(claim, message).get("remedy", "") if message and provisioner_error is None else ""
+    )
+    explanation = problem or _Explanation(
+        fields.text(failures[0], "reason") if failures else phase,
+        message + (known_error.meaning if known_error else "") or "no volume was found for it",
+        86 if failures else 76,
         "",
         (),
-        known.advice["remedy"]
-        if known
-        else refused[0].remedy.replace("{class}", class_name)
-        if refused is not None
-        else by_cloud
+        known_error.advice["remedy"]
+        if known_error
+        else provisioner_error[0].remedy.replace("{class}", class_name)
+        if provisioner_error is not None
+        else cloud_remedy
         and Remedy(
-            f"It is the driver of StorageClass {class_name} that fails. {by_cloud}", target=f"StorageClass/{class_name}"
+            f"The driver of StorageClass {class_name} is failing. {cloud_remedy}", target=f"StorageClass/{class_name}"
         ),
     )
-    evidence = [citing.of_object(claim, "status.phase"), *(citing.of_event(e) for e in bad[:2]), *why.evidence]
-    workloads = [w for p in users if (w := case.workload_of(p)) is not None]
-    facts = {"claim": fields.name(claim), "reason": why.reason, "storageClass": class_name, "volume": why.volume}
-    facts["remedy"] = why.remedy
+    evidence = [
+        citing.of_object(claim, "status.phase"),
+        *(citing.of_event(e) for e in failures[:2]),
+        *explanation.evidence,
+    ]
+    workloads = [w for p in consumers if (w := case.workload_of(p)) is not None]
+    facts = {
+        "claim": fields.name(claim),
+        "reason": explanation.reason,
+        "storageClass": class_name,
+        "volume": explanation.volume,
+    }
+    facts["remedy"] = explanation.remedy
     if workloads:
         facts["dependent"] = workloads[0].short
-    found = of_object(
+    finding = of_object(
         Cause.VOLUME_CLAIM_PENDING,
         claim,
-        confidence=why.confidence,
-        summary=f"claim {fields.name(claim)} is {phase}: {why.words}",
+        confidence=explanation.confidence,
+        summary=f"claim {fields.name(claim)} is {phase}: {explanation.detail}",
         evidence=evidence,
         facts={k: v for k, v in facts.items() if v},
-        about=[*users, *workloads],
+        about=[*consumers, *workloads],
     )
-    return replace(found, depends_on=_provisioner(case, class_name))
+    return replace(finding, depends_on=_find_unhealthy_provisioners(case, class_name))
 
 
 _UNBOUND = re.compile(r"unbound (?:immediate )?PersistentVolumeClaims")
 
 
-def _waiting_for(case: Case, claim: Object) -> list[Object]:
-    """Pods that wait for a claim, where a paste leaves out for which: for the only one, or one that has their name."""
-    place = fields.namespace(claim)
-    beside = (one for one in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM) if fields.namespace(one) == place)
-    alone = sum(fields.text(one, "status", "phase") == "Pending" for one in beside) == 1
+def _infer_waiting_pods(case: Case, claim: Object) -> list[Object]:
+    """Return the pods that probably wait for this claim, when pasted output omits their volumes.
+
+    The claim must be the only pending one in its namespace or contain the workload's name.
+    """
+    namespace = fields.namespace(claim)
+    claims = (
+        other for other in case.evidence.of(kinds.PERSISTENT_VOLUME_CLAIM) if fields.namespace(other) == namespace
+    )
+    is_only_pending = sum(fields.text(other, "status", "phase") == "Pending" for other in claims) == 1
     return [
         pod
         for workload in (case.workloads if case.evidence.pasted else ())
-        if workload.namespace == place and (alone or f"-{workload.name}-" in f"-{fields.name(claim)}-")
+        if workload.namespace == namespace and (is_only_pending or f"-{workload.name}-" in f"-{fields.name(claim)}-")
         for pod in workload.living
         if not claims_of(pod) and fields.condition(pod, "PodScheduled").get("status") == "False"
         if any(_UNBOUND.search(fields.text(event, "message")) for event in case.events(pod, "FailedScheduling")[:1])
     ]
 
 
-def _provisioner(case: Case, class_name: str) -> frozenset[str]:
-    """Who would make the volume, if something ails him."""
-    named = (c for c in case.evidence.of(kinds.STORAGE_CLASS) if fields.name(c) == class_name)
-    makers = responsible(case, fields.text(next(named, None), "provisioner"))
-    return frozenset(workload.ref for workload in makers if case.sick_of(workload))
+def _find_unhealthy_provisioners(case: Case, class_name: str) -> frozenset[str]:
+    """Return references to the unhealthy workloads that provision volumes for the StorageClass."""
+    classes = (c for c in case.evidence.of(kinds.STORAGE_CLASS) if fields.name(c) == class_name)
+    provisioners = responsible(case, fields.text(next(classes, None), "provisioner"))
+    return frozenset(workload.ref for workload in provisioners if case.sick_of(workload))
 
 
-def _why(case: Case, claim: Object) -> _Why | None:
-    """By comparing the claim with the volumes; None when there is nothing to compare with."""
+def _explain_static_binding(case: Case, claim: Object) -> _Explanation | None:
+    """Explain why no existing volume matches the claim. Return None if one does or provisioning is dynamic."""
     class_name = fields.text(claim, "spec", "storageClassName")
     classes = case.evidence.of(kinds.STORAGE_CLASS)
-    named = next((c for c in classes if fields.name(c) == class_name), None)
-    if class_name and named is not None and fields.text(named, "provisioner") != "kubernetes.io/no-provisioner":
+    storage_class = next((c for c in classes if fields.name(c) == class_name), None)
+    if (
+        class_name
+        and storage_class is not None
+        and fields.text(storage_class, "provisioner") != "kubernetes.io/no-provisioner"
+    ):
         return None
     volumes = case.evidence.of(kinds.PERSISTENT_VOLUME)
-    asked = fields.text(claim, "spec", "volumeName")
-    candidates = [v for v in volumes if not asked or fields.name(v) == asked]
-    missing = (_class_missing(case, claim, class_name) or _no_default(case, claim)) if named is None else None
+    volume_name = fields.text(claim, "spec", "volumeName")
+    candidates = [v for v in volumes if not volume_name or fields.name(v) == volume_name]
+    missing = (
+        (_explain_missing_class(case, claim, class_name) or _explain_missing_default(case, claim))
+        if storage_class is None
+        else None
+    )
     if not candidates:
-        return missing or _without_volume(case, asked)
-    mismatches = [(_mismatches(claim, v), v) for v in candidates]
-    mismatches.sort(key=lambda found: (len(found[0]), "VolumeOccupied" in found[0]))
-    wrong, volume = mismatches[0]
-    if not wrong:
+        return missing or _explain_missing_volume(case, volume_name)
+    mismatches = [(_list_mismatches(claim, v), v) for v in candidates]
+    mismatches.sort(key=lambda pair: (len(pair[0]), "VolumeOccupied" in pair[0]))
+    reasons, volume = mismatches[0]
+    if not reasons:
         return None
-    if missing is not None and "StorageClassMismatch" in wrong and len(wrong) > 1:
-        return missing  # no volume is near: the closest one is somebody else's
-    name, shown = fields.name(volume), [_MISMATCHES[reason] for reason in wrong]
-    words = "; ".join(f"{said} of volume {name}" for said, _, _ in shown)
-    evidence = [citing.of_object(claim, path) for _, path, _ in shown if path]
-    evidence += [citing.of_object(volume, path) for _, _, path in shown]
-    remedy = _FREED.format(volume=name) if wrong == ["VolumeReleased"] else ""
-    return _Why(wrong[0], words, 93 if len(wrong) == 1 else 82, name, tuple(evidence), remedy)
+    if missing is not None and "StorageClassMismatch" in reasons and len(reasons) > 1:
+        return missing  # even the closest volume was not meant for this claim
+    name, entries = fields.name(volume), [_MISMATCHES[reason] for reason in reasons]
+    detail = "; ".join(f"{text} of volume {name}" for text, _, _ in entries)
+    evidence = [citing.of_object(claim, path) for _, path, _ in entries if path]
+    evidence += [citing.of_object(volume, path) for _, _, path in entries]
+    remedy = _RELEASED_VOLUME_REMEDY.format(volume=name) if reasons == ["VolumeReleased"] else ""
+    return _Explanation(reasons[0], detail, 93 if len(reasons) == 1 else 82, name, tuple(evidence), remedy)
 
 
-_FREED = Remedy(
-    explanation="Its data is still there.",
-    action="To have the new claim take it, remove the old claim from the volume: kubectl patch pv "
+_RELEASED_VOLUME_REMEDY = Remedy(
+    explanation="The volume still has its data.",
+    action="To bind it to the new claim, remove the old claimRef: kubectl patch pv "
     '{volume} --type json -p \'[{{"op":"remove","path":"/spec/claimRef"}}]\'',
 )
 
 
-_IN_CLOUDS = {
+_INSTALL_HINTS = {
     "ebs.csi.aws.com": "on EKS the add-on aws-ebs-csi-driver, with a role that has AmazonEBSCSIDriverPolicy",
     "efs.csi.aws.com": "on EKS the add-on aws-efs-csi-driver",
     "disk.csi.azure.com": "on AKS: az aks update --enable-disk-driver",
@@ -253,60 +283,62 @@ _IN_CLOUDS = {
 }
 
 
-_AWAITED = re.compile(r"""external provisioner ['"](?P<driver>[\w./-]+)['"]""")
-_OF_DRIVER = re.compile(r"provisioner is provisioning volume|failed to provision volume with", re.IGNORECASE)
-_LONG = 10
-"""Such events: the controller writes one every 15 s, and a driver that works needs few."""
+_EXTERNAL_PROVISIONER = re.compile(r"""external provisioner ['"](?P<driver>[\w./-]+)['"]""")
+_DRIVER_ACTIVITY = re.compile(r"provisioner is provisioning volume|failed to provision volume with", re.IGNORECASE)
+_MAX_WAIT_EVENTS = 10
+"""The controller emits an ExternalProvisioning event every 15 s; a working driver responds within a few."""
 
 
-def _undriven(case: Case, claim: Object) -> _Why | None:
-    """None where its driver runs, which then says itself why it makes no volume, or may run out of sight."""
-    waits = case.events(claim, "ExternalProvisioning")
-    awaited = _AWAITED.search(fields.text(waits[0], "message")) if waits else None
-    driver = awaited["driver"] if awaited is not None else ""
-    runs = any(driver.partition(".")[0] in title(case, workload) for workload in case.workloads)
-    said = (fields.text(event, "message") for event in case.events(claim, "Provisioning", "ProvisioningFailed"))
-    answered = any(map(_OF_DRIVER.search, said))
-    # Drivers run in namespaces of their own, or among the cluster's.
-    asked = all_read(case.evidence, kinds.DAEMON_SET)
-    listed = asked and any(workload.namespace != fields.namespace(claim) for workload in case.workloads)
-    in_vain = case.evidence.pasted and (fields.integer(waits[0], "count") or 0) > _LONG if waits else False
-    if not driver or runs or answered or not (asked or in_vain):
+def _explain_missing_driver(case: Case, claim: Object) -> _Explanation | None:
+    """Explain a claim whose CSI driver is missing. Return None if the driver runs or may not have been collected."""
+    events = case.events(claim, "ExternalProvisioning")
+    match = _EXTERNAL_PROVISIONER.search(fields.text(events[0], "message")) if events else None
+    driver = match["driver"] if match is not None else ""
+    is_running = any(driver.partition(".")[0] in title(case, workload) for workload in case.workloads)
+    messages = (fields.text(event, "message") for event in case.events(claim, "Provisioning", "ProvisioningFailed"))
+    responded = any(map(_DRIVER_ACTIVITY.search, messages))
+    # Drivers run in their own namespace or in kube-system.
+    collected = all_read(case.evidence, kinds.DAEMON_SET)
+    confirmed = collected and any(workload.namespace != fields.namespace(claim) for workload in case.workloads)
+    timed_out = (
+        case.evidence.pasted and (fields.integer(events[0], "count") or 0) > _MAX_WAIT_EVENTS if events else False
+    )
+    if not driver or is_running or responded or not (collected or timed_out):
         return None
-    where = _IN_CLOUDS.get(driver, "its chart or add-on, with its controller")
-    return _Why(
+    install_hint = _INSTALL_HINTS.get(driver, "use its chart or add-on, including the controller")
+    return _Explanation(
         "DriverMissing",
-        f"nothing here runs the driver {driver}, which makes volumes of its storage class"
-        if listed
-        else f"the driver {driver}, which is to make its volume, does not answer: most often it is not installed",
-        88 if listed else 76,
+        f"the driver {driver} for its storage class is not running in this cluster"
+        if confirmed
+        else f"the driver {driver} is not responding, usually because it is not installed",
+        88 if confirmed else 76,
         "",
-        (citing.of_event(waits[0]),),
-        f"Install the CSI driver {driver}: {where}. The claim is then served by itself.",
+        (citing.of_event(events[0]),),
+        f"Install the CSI driver {driver}: {install_hint}. The claim is then provisioned automatically.",
     )
 
 
-def _class_missing(case: Case, claim: Object, class_name: str) -> _Why | None:
-    """The claim's class is not among those that were read, or the controller says that there is none."""
-    said = f'"{class_name}" not found'
-    told = any(said in fields.text(e, "message") for e in case.events(claim, "ProvisioningFailed"))
-    if not class_name or not (told or all_read(case.evidence, kinds.STORAGE_CLASS)):
+def _explain_missing_class(case: Case, claim: Object, class_name: str) -> _Explanation | None:
+    """Explain a claim whose StorageClass does not exist, according to the collected classes or an event."""
+    not_found = f'"{class_name}" not found'
+    reported = any(not_found in fields.text(e, "message") for e in case.events(claim, "ProvisioningFailed"))
+    if not class_name or not (reported or all_read(case.evidence, kinds.STORAGE_CLASS)):
         return None
     cited = (citing.of_object(claim, "spec.storageClassName"),)
     remedy = Remedy(
-        f"Create StorageClass {class_name}; or delete the claim, and make it again with one that "
-        "there is (kubectl get storageclass): its class cannot be changed.",
+        f"Create StorageClass {class_name}, or delete and recreate the claim with an existing class (kubectl get "
+        "storageclass). A claim's class is immutable.",
         target=f"StorageClass/{class_name}",
         creates_target=True,
     )
-    return _Why("StorageClassMissing", f"storage class {class_name} does not exist", 92, "", cited, remedy)
+    return _Explanation("StorageClassMissing", f"storage class {class_name} does not exist", 92, "", cited, remedy)
 
 
-_DEFAULT = "storageclass.kubernetes.io/is-default-class"
+_DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class"
 
 
-def _no_default(case: Case, claim: Object) -> _Why | None:
-    """The claim leaves the class to the cluster, and none of those that were read is its default.
+def _explain_missing_default(case: Case, claim: Object) -> _Explanation | None:
+    """Explain a claim that has no storageClassName in a cluster without a default StorageClass.
 
     https://kubernetes.io/docs/concepts/storage/persistent-volumes/#retroactive-default-storageclass-assignment
     """
@@ -315,78 +347,79 @@ def _no_default(case: Case, claim: Object) -> _Why | None:
         claim, "spec"
     ):
         return None
-    if any(fields.strings(c, "metadata", "annotations").get(_DEFAULT) == "true" for c in classes):
+    if any(fields.strings(c, "metadata", "annotations").get(_DEFAULT_CLASS_ANNOTATION) == "true" for c in classes):
         return None
     names = ", ".join(fields.name(c) for c in classes[:4])
-    return _Why(
+    return _Explanation(
         "NoDefaultClass",
         f"it names no storage class, and none of the cluster's ({names}) is the default",
         92,
         "",
         (citing.of_object(classes[0], "metadata.name"),),
-        f'Mark one of them as the default (annotation {_DEFAULT}: "true"); a claim that waits takes it then.',
+        f'Mark a StorageClass as the default (annotation {_DEFAULT_CLASS_ANNOTATION}: "true"). Pending claims then '
+        "use it automatically.",
     )
 
 
-def _without_volume(case: Case, asked: str) -> _Why | None:
-    if asked and all_read(case.evidence, kinds.PERSISTENT_VOLUME):
-        return _Why("VolumeMissing", f"volume {asked} does not exist", 90, asked, ())
+def _explain_missing_volume(case: Case, volume_name: str) -> _Explanation | None:
+    if volume_name and all_read(case.evidence, kinds.PERSISTENT_VOLUME):
+        return _Explanation("VolumeMissing", f"volume {volume_name} does not exist", 90, volume_name, ())
     return None
 
 
 _CLASS, _ACCESS, _MODE = "spec.storageClassName", "spec.accessModes", "spec.volumeMode"
 _MISMATCHES = {
-    "StorageClassMismatch": ("its storage class is not that", _CLASS, _CLASS),
+    "StorageClassMismatch": ("its storage class differs from that", _CLASS, _CLASS),
     "SelectorMismatch": ("its selector does not match the labels", "spec.selector", "metadata.labels"),
-    "AccessModeMismatch": ("it asks for access modes that are not those", _ACCESS, _ACCESS),
+    "AccessModeMismatch": ("its access modes do not match those", _ACCESS, _ACCESS),
     "CapacityMismatch": (
-        "it asks for more than the capacity",
+        "it requests more than the capacity",
         "spec.resources.requests.storage",
         "spec.capacity.storage",
     ),
-    "VolumeModeMismatch": ("its volume mode is not that", _MODE, _MODE),
-    "VolumeOccupied": ("another claim holds the place", "", "spec.claimRef"),
-    "VolumeReleased": ("a deleted claim of the same name still holds the place", "", "status.phase"),
+    "VolumeModeMismatch": ("its volume mode differs from that", _MODE, _MODE),
+    "VolumeOccupied": ("another claim is in the claimRef", "", "spec.claimRef"),
+    "VolumeReleased": ("a deleted claim of the same name is still in the claimRef", "", "status.phase"),
 }
-"""What is said of each, and the fields of the claim and of the volume that show it."""
+"""For each reason: the text before "of volume NAME", and the claim and volume fields to cite."""
 
 
-def _mismatches(claim: Object, volume: Object) -> list[str]:
-    """What keeps the claim from this volume, in the order in which a person would look."""
-    found = []
+def _list_mismatches(claim: Object, volume: Object) -> list[str]:
+    """Return the reasons why the claim cannot bind to the volume, in the usual troubleshooting order."""
+    reasons = []
     if fields.text(claim, "spec", "storageClassName") != fields.text(volume, "spec", "storageClassName"):
-        found.append("StorageClassMismatch")
+        reasons.append("StorageClassMismatch")
     if not matches_selector(fields.strings(volume, "metadata", "labels"), fields.mapping(claim, "spec", "selector")):
-        found.append("SelectorMismatch")
+        reasons.append("SelectorMismatch")
     modes = fields.words(claim, "spec", "accessModes")
     if not set(modes) <= set(fields.words(volume, "spec", "accessModes")):
-        found.append("AccessModeMismatch")
-    wanted = fields.quantity(claim, "spec", "resources", "requests", "storage")
-    held = fields.quantity(volume, "spec", "capacity", "storage")
-    if wanted is not None and held is not None and wanted > held:
-        found.append("CapacityMismatch")
+        reasons.append("AccessModeMismatch")
+    requested = fields.quantity(claim, "spec", "resources", "requests", "storage")
+    capacity = fields.quantity(volume, "spec", "capacity", "storage")
+    if requested is not None and capacity is not None and requested > capacity:
+        reasons.append("CapacityMismatch")
     mode = [fields.text(o, "spec", "volumeMode") or "Filesystem" for o in (claim, volume)]
     if mode[0] != mode[1]:
-        found.append("VolumeModeMismatch")
-    if _occupied(claim, volume):
-        found.append("VolumeOccupied")
-    if _kept(claim, volume):
-        found.append("VolumeReleased")
-    return found
+        reasons.append("VolumeModeMismatch")
+    if _is_occupied(claim, volume):
+        reasons.append("VolumeOccupied")
+    if _is_retained(claim, volume):
+        reasons.append("VolumeReleased")
+    return reasons
 
 
-def _occupied(claim: Object, volume: Object) -> bool:
+def _is_occupied(claim: Object, volume: Object) -> bool:
     holder = fields.mapping(volume, "spec", "claimRef")
-    here = (fields.namespace(claim), fields.name(claim))
-    if holder and (fields.text(holder, "namespace"), fields.text(holder, "name")) != here:
+    claim_key = (fields.namespace(claim), fields.name(claim))
+    if holder and (fields.text(holder, "namespace"), fields.text(holder, "name")) != claim_key:
         return True
     return not holder and fields.text(volume, "status", "phase") in ("Released", "Failed")
 
 
-def _kept(claim: Object, volume: Object) -> bool:
-    """Whether the volume was another one's of the same name, by whose uid it knows him.
+def _is_retained(claim: Object, volume: Object) -> bool:
+    """Return True if the volume is still reserved, by UID, for a deleted claim of the same name.
 
     https://kubernetes.io/docs/concepts/storage/persistent-volumes/#retain
     """
-    released = fields.text(volume, "status", "phase") == "Released" and not _occupied(claim, volume)
+    released = fields.text(volume, "status", "phase") == "Released" and not _is_occupied(claim, volume)
     return released and bool(fields.mapping(volume, "spec", "claimRef"))

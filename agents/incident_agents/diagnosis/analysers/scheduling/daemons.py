@@ -1,4 +1,4 @@
-"""A DaemonSet has no pod on a node: taints of the node keep it away, and the controller says nothing about it."""
+"""DaemonSets that have no pod on a node because of an untolerated taint, which Kubernetes does not report."""
 
 from __future__ import annotations
 
@@ -19,33 +19,37 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.NODE,)),
 )
 
-_BY_ITSELF = ("node.kubernetes.io/", "node-role.kubernetes.io/")
-"""Taints that the controller tolerates for its pods, or that tell the control plane from the rest."""
-_NOWHERE, _MEANT, _SUSPECTED = 70, 60, 44
+_SYSTEM_TAINT_PREFIXES = ("node.kubernetes.io/", "node-role.kubernetes.io/")
+"""Taints that DaemonSet pods tolerate automatically or that mark control plane nodes."""
+_NO_PODS_CONFIDENCE, _TARGET_CONFIDENCE, _DEFAULT_CONFIDENCE = 70, 60, 44
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each DaemonSet that taints of worker nodes keep away; on purpose, as a rule."""
+    """Yield a finding for each DaemonSet that taints exclude from worker nodes, although that is often intended."""
     for workload in case.workloads:
         if workload.kind == "DaemonSet" and workload.health.rollout_complete is not None:
-            yield from _kept_away(case, workload)
+            yield from _check_excluded_nodes(case, workload)
 
 
-def _kept_away(case: Case, workload: Workload) -> Iterator[Finding]:
+def _check_excluded_nodes(case: Case, workload: Workload) -> Iterator[Finding]:
     template = fields.mapping(workload.object, "spec", "template")
-    here = {fields.text(p, "spec", "nodeName") for p in workload.pods}
-    wanted = placement.allowed(template, case.evidence.of(kinds.NODE))
-    away = [(n, taint) for n in wanted if fields.name(n) not in here and (taint := _taint(template, n))]
-    if not away:
+    covered = {fields.text(p, "spec", "nodeName") for p in workload.pods}
+    eligible = placement.allowed(template, case.evidence.of(kinds.NODE))
+    excluded = [
+        (n, taint) for n in eligible if fields.name(n) not in covered and (taint := _find_blocking_taint(template, n))
+    ]
+    if not excluded:
         return
-    node, taint = away[0]
-    asked = workload.ref in case.target_refs or any(reference(n) in case.target_refs for n, _ in away)
-    nowhere = len(away) == len(wanted) and fields.integer(workload.object, "status", "desiredNumberScheduled") == 0
-    names = ", ".join(fields.name(n) for n, _ in away[:4])
+    node, taint = excluded[0]
+    is_target = workload.ref in case.target_refs or any(reference(n) in case.target_refs for n, _ in excluded)
+    all_excluded = (
+        len(excluded) == len(eligible) and fields.integer(workload.object, "status", "desiredNumberScheduled") == 0
+    )
+    names = ", ".join(fields.name(n) for n, _ in excluded[:4])
     yield of_workload(
         Cause.UNSCHEDULABLE_TAINT,
         workload,
-        confidence=_NOWHERE if nowhere else _MEANT if asked else _SUSPECTED,
+        confidence=_NO_PODS_CONFIDENCE if all_excluded else _TARGET_CONFIDENCE if is_target else _DEFAULT_CONFIDENCE,
         summary=f"{workload.ref} has no pod on {names}: it does not tolerate the taint {taint}",
         evidence=[
             citing.of_object(node, "spec.taints"),
@@ -55,7 +59,7 @@ def _kept_away(case: Case, workload: Workload) -> Iterator[Finding]:
     )
 
 
-def _taint(template: Object, node: Object) -> str:
-    """The first taint that keeps the pods away, unless the node itself is meant to be left alone."""
+def _find_blocking_taint(template: Object, node: Object) -> str:
+    """Return the first untolerated taint key, or "" if there is none or any of them is a system taint."""
     keys = placement.untolerated(template, node)
-    return keys[0] if keys and not any(key.startswith(_BY_ITSELF) for key in keys) else ""
+    return keys[0] if keys and not any(key.startswith(_SYSTEM_TAINT_PREFIXES) for key in keys) else ""

@@ -1,8 +1,8 @@
-"""The scheduler's filters over again, from the objects alone: for when its own words were not kept.
+"""A simulation of the scheduler's filters, used when its FailedScheduling message is unavailable.
 
-In the order of the default profile; of each node the first filter that it fails counts, in the scheduler's words. What
-cannot be known (pods that were not read, limits of storage drivers, images) lets a node pass, so an answer that no
-node passes is certain, and a node that passes may still have been refused.
+Filters run in the order of the default profile, and each node reports its first failure in the scheduler's wording.
+Unknowns (uncollected pods, storage driver limits, images) let a node pass. A rejection is therefore certain, but the
+real scheduler may also have rejected a node that passes here.
 """
 
 from __future__ import annotations
@@ -27,47 +27,51 @@ _REQUIRED = "requiredDuringSchedulingIgnoredDuringExecution"
 
 @dataclass(frozen=True, slots=True)
 class Filtered:
-    """``passed``: names of the nodes that fail no filter, as far as can be known."""
+    """The result of filtering. ``passed`` names the nodes that fail no simulated filter."""
 
     reasons: tuple[Reason, ...]
     passed: tuple[str, ...]
 
 
 def filtered(case: Case, pod: Object) -> Filtered:
-    """Why a pod finds no node."""
-    if (claim := _claim(case, pod)) is not None:
+    """Run the simulated filters for the pod against every node."""
+    if (claim := _check_claims(case, pod)) is not None:
         return Filtered((claim,), ())
-    refused = {fields.name(node): next(_refusals(case, pod, node), "") for node in case.evidence.of(kinds.NODE)}
-    found = (reason_of(why, count) for why, count in Counter(filter(None, refused.values())).most_common())
-    return Filtered(tuple(r for r in found if r is not None), tuple(node for node, why in refused.items() if not why))
+    rejections = {
+        fields.name(node): next(_iter_rejections(case, pod, node), "") for node in case.evidence.of(kinds.NODE)
+    }
+    reasons = (reason_of(message, count) for message, count in Counter(filter(None, rejections.values())).most_common())
+    return Filtered(
+        tuple(r for r in reasons if r is not None), tuple(node for node, message in rejections.items() if not message)
+    )
 
 
-def _claim(case: Case, pod: Object) -> Reason | None:
-    """A claim that is missing, or that must be bound before a node is looked for and is not."""
-    place = fields.namespace(pod)
+def _check_claims(case: Case, pod: Object) -> Reason | None:
+    """Return a reason if one of the pod's claims is missing, or is unbound and needs immediate binding."""
+    namespace = fields.namespace(pod)
     for name in claims_of(pod):
-        claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, place, name)
-        if lacks(case.evidence, kinds.PERSISTENT_VOLUME_CLAIM, place, name):
+        claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, name)
+        if lacks(case.evidence, kinds.PERSISTENT_VOLUME_CLAIM, namespace, name):
             return reason_of(f'persistentvolumeclaim "{name}" not found', 0)
         class_ = case.find(kinds.STORAGE_CLASS, "", fields.text(claim, "spec", "storageClassName"))
-        waits = fields.text(class_, "volumeBindingMode") == "WaitForFirstConsumer"
-        if fields.text(claim, "status", "phase") == "Pending" and not waits:
+        binds_late = fields.text(class_, "volumeBindingMode") == "WaitForFirstConsumer"
+        if fields.text(claim, "status", "phase") == "Pending" and not binds_late:
             return reason_of("pod has unbound immediate PersistentVolumeClaims", 0)
     return None
 
 
 @once
-def _placed(case: Case) -> Mapping[str, Sequence[Object]]:
-    """Pods by node, those that have ended left out."""
+def _group_pods_by_node(case: Case) -> Mapping[str, Sequence[Object]]:
+    """Return scheduled, non-terminal pods, keyed by node name."""
     placed = (p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.finished(p))
     return grouped(placed, lambda pod: fields.text(pod, "spec", "nodeName"))
 
 
-def _here(case: Case, node: Object) -> Sequence[Object]:
-    return _placed(case).get(fields.name(node), ())
+def _get_node_pods(case: Case, node: Object) -> Sequence[Object]:
+    return _group_pods_by_node(case).get(fields.name(node), ())
 
 
-def _refusals(case: Case, pod: Object, node: Object) -> Iterator[str]:
+def _iter_rejections(case: Case, pod: Object, node: Object) -> Iterator[str]:
     cordon = {"key": CORDONED, "effect": "NoSchedule"}
     if fields.flag(node, "spec", "unschedulable") and not placement.tolerates(pod, cordon):
         yield "node(s) were unschedulable"
@@ -76,58 +80,64 @@ def _refusals(case: Case, pod: Object, node: Object) -> Iterator[str]:
             yield f"node(s) had untolerated taint {{{fields.text(taint, 'key')}: {fields.text(taint, 'value')}}}"
     if not (placement.selected(pod, node) and placement.liked(pod, node)):
         yield "node(s) didn't match Pod's node affinity/selector"
-    if host_ports(pod) & {port for other in _here(case, node) for port in host_ports(other)}:
+    if host_ports(pod) & {port for other in _get_node_pods(case, node) for port in host_ports(other)}:
         yield "node(s) didn't have free ports for the requested pod ports"
     yield from lacking(case, pod, node)
     if not reachable(case, pod, node):
         yield "node(s) had volume node affinity conflict"
-    yield from _spread(case, pod, node)
-    yield from _affinity(case, pod, node)
+    yield from _check_topology_spread(case, pod, node)
+    yield from _check_pod_affinity(case, pod, node)
 
 
 def host_ports(pod: Object) -> set[tuple[str, int]]:
-    """Protocol and number of the ports that a pod takes on its node."""
+    """Return the protocol and number of each host port that the pod uses."""
     on_host = fields.flag(pod, "spec", "hostNetwork") is True
-    found = set()
+    ports = set()
     for spec in fields.items(pod, "spec", "containers"):
         for port in fields.items(spec, "ports"):
             number = fields.integer(port, "hostPort") or (fields.integer(port, "containerPort") if on_host else None)
             if number:
-                found.add((fields.text(port, "protocol") or "TCP", number))
-    return found
+                ports.add((fields.text(port, "protocol") or "TCP", number))
+    return ports
 
 
 def requested(pod: Object, resource: str) -> Decimal:
-    """What the scheduler counts: the containers' sum or the largest init container, and the overhead."""
-    whole = fields.quantity(pod, "spec", "resources", "requests", resource)
-    total = first = Decimal(0)
+    """Return the pod's effective request: the container sum or the largest init container, plus overhead."""
+    pod_level = fields.quantity(pod, "spec", "resources", "requests", resource)
+    total = max_init = Decimal(0)
     for container in pods.containers(pod):
-        own = fields.mapping(container.spec, "resources")
-        # Without a request the limit counts: the API server writes it there.
-        wanted = fields.quantity(own, "requests", resource) or fields.quantity(own, "limits", resource) or Decimal(0)
+        resources = fields.mapping(container.spec, "resources")
+        # The API server defaults a missing request to the limit.
+        amount = (
+            fields.quantity(resources, "requests", resource)
+            or fields.quantity(resources, "limits", resource)
+            or Decimal(0)
+        )
         if container.init and fields.text(container.spec, "restartPolicy") != "Always":
-            first = max(first, wanted)
+            max_init = max(max_init, amount)
         else:
-            total += wanted
+            total += amount
     overhead = fields.quantity(pod, "spec", "overhead", resource) or Decimal(0)
-    return (whole if whole is not None else max(total, first)) + overhead
+    return (pod_level if pod_level is not None else max(total, max_init)) + overhead
 
 
 @once
-def _left(case: Case, node: Object, resource: str) -> Decimal | None:
-    """What is left of a resource by the pods that are known; None when the node does not say what it has."""
-    here = _here(case, node)
-    room = fields.mapping(node, "status", "allocatable") or fields.mapping(node, "status", "capacity")
-    if not room:
+def _compute_free(case: Case, node: Object, resource: str) -> Decimal | None:
+    """Return the node's allocatable amount minus the requests of known pods, or None if it reports no capacity."""
+    node_pods = _get_node_pods(case, node)
+    allocatable = fields.mapping(node, "status", "allocatable") or fields.mapping(node, "status", "capacity")
+    if not allocatable:
         return None
     if resource == "pods":
-        held = fields.quantity(room, "pods")
-        return held - len(here) if held is not None else None
-    return (fields.quantity(room, resource) or Decimal(0)) - sum((requested(p, resource) for p in here), Decimal(0))
+        max_pods = fields.quantity(allocatable, "pods")
+        return max_pods - len(node_pods) if max_pods is not None else None
+    return (fields.quantity(allocatable, resource) or Decimal(0)) - sum(
+        (requested(p, resource) for p in node_pods), Decimal(0)
+    )
 
 
 def wanted(pod: Object) -> set[str]:
-    """Resources that a pod asks for."""
+    """Return the names of the resources for which the pod sets a request or limit."""
     parts = [
         fields.mapping(pod, "spec", "resources"),
         *(fields.mapping(c.spec, "resources") for c in pods.containers(pod)),
@@ -136,28 +146,30 @@ def wanted(pod: Object) -> set[str]:
 
 
 def tightest(case: Case, pod: Object, nodes: Sequence[Object]) -> str:
-    """Of what the pod asks for, what these nodes have least left of in proportion; empty when that is not known."""
-    found: dict[str, Decimal] = {}
+    """Return the resource with the highest ratio of the pod's request to free node capacity, or "" if unknown."""
+    ratios: dict[str, Decimal] = {}
     for resource in wanted(pod):
-        most = max((room for n in nodes if (room := _left(case, n, resource)) is not None), default=Decimal(0))
-        if most > 0:
-            found[resource] = requested(pod, resource) / most
-    return max(sorted(found), key=lambda r: found[r], default="")
+        max_free = max(
+            (free for n in nodes if (free := _compute_free(case, n, resource)) is not None), default=Decimal(0)
+        )
+        if max_free > 0:
+            ratios[resource] = requested(pod, resource) / max_free
+    return max(sorted(ratios), key=lambda r: ratios[r], default="")
 
 
 def lacking(case: Case, pod: Object, node: Object) -> Iterator[str]:
-    """What a node has too little left of for the pod, in the scheduler's words."""
-    slots = _left(case, node, "pods")
+    """Yield the scheduler's message for each resource that the node has too little of for the pod."""
+    slots = _compute_free(case, node, "pods")
     if slots is not None and slots < 1:
         yield "Too many pods"
     for resource in sorted(wanted(pod)):
-        left = _left(case, node, resource)
-        if left is not None and requested(pod, resource) > max(left, Decimal(0)):
+        free = _compute_free(case, node, resource)
+        if free is not None and requested(pod, resource) > max(free, Decimal(0)):
             yield f"Insufficient {resource}"
 
 
 def reachable(case: Case, pod: Object, node: Object) -> bool:
-    """Whether the volumes of the pod's bound claims can be used on the node."""
+    """Return True if the volumes of the pod's bound claims can be used on the node."""
     for name in claims_of(pod):
         claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), name)
         volume = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(claim, "spec", "volumeName"))
@@ -168,81 +180,85 @@ def reachable(case: Case, pod: Object, node: Object) -> bool:
 
 
 def tied_to(case: Case, namespace: str, name: str) -> str:
-    """Where alone the volume of a claim can be used: ``zone Z`` or ``node N``; empty where that is not known."""
+    """Return ``zone Z`` or ``node N`` from the node affinity of the claim's volume, or "" if unknown."""
     claim = case.find(kinds.PERSISTENT_VOLUME_CLAIM, namespace, name)
     volume = case.find(kinds.PERSISTENT_VOLUME, "", fields.text(claim, "spec", "volumeName"))
     for term in fields.items(volume, "spec", "nodeAffinity", "required", "nodeSelectorTerms"):
         for rule in fields.items(term, "matchExpressions"):
-            what = {"zone": "zone", "hostname": "node"}.get(fields.text(rule, "key").rpartition("/")[2])
-            if what is not None and (places := fields.words(rule, "values")):
-                return f"{what} {', '.join(places[:3])}"
+            scope = {"zone": "zone", "hostname": "node"}.get(fields.text(rule, "key").rpartition("/")[2])
+            if scope is not None and (values := fields.words(rule, "values")):
+                return f"{scope} {', '.join(values[:3])}"
     return ""
 
 
-def _domain(node: Object, key: str) -> str | None:
+def _get_domain(node: Object, key: str) -> str | None:
     return placement.labels_of(node).get(key)
 
 
-def _spread(case: Case, pod: Object, node: Object) -> Iterator[str]:
+def _check_topology_spread(case: Case, pod: Object, node: Object) -> Iterator[str]:
     labels = fields.strings(pod, "metadata", "labels")
     for rule in fields.items(pod, "spec", "topologySpreadConstraints"):
         key = fields.text(rule, "topologyKey")
         if fields.text(rule, "whenUnsatisfiable") == "ScheduleAnyway":
             continue
-        if _domain(node, key) is None:
+        if _get_domain(node, key) is None:
             yield "node(s) didn't match pod topology spread constraints (missing required label)"
             continue
         counts: Counter[str] = Counter()
         for other in placement.allowed(pod, case.evidence.of(kinds.NODE)):
-            if (domain := _domain(other, key)) is not None:
-                counts[domain] += sum(_chosen(rule, pod, p) for p in _here(case, other))
-        own = counts.get(_domain(node, key) or "", 0) + matches_selector(labels, fields.value(rule, "labelSelector"))
-        if own - min(counts.values(), default=0) > (fields.integer(rule, "maxSkew") or 1):
+            if (domain := _get_domain(other, key)) is not None:
+                counts[domain] += sum(_is_selected(rule, pod, p) for p in _get_node_pods(case, other))
+        domain_count = counts.get(_get_domain(node, key) or "", 0) + matches_selector(
+            labels, fields.value(rule, "labelSelector")
+        )
+        if domain_count - min(counts.values(), default=0) > (fields.integer(rule, "maxSkew") or 1):
             yield "node(s) didn't match pod topology spread constraints"
 
 
-def _chosen(rule: dict[str, Any], pod: Object, other: Object) -> bool:
-    """Whether a rule of ``pod`` counts another pod."""
-    spaces = fields.words(rule, "namespaces") or [fields.namespace(pod)]
+def _is_selected(rule: dict[str, Any], pod: Object, other: Object) -> bool:
+    """Return True if an affinity or spread rule of ``pod`` selects ``other``."""
+    namespaces = fields.words(rule, "namespaces") or [fields.namespace(pod)]
     selector = fields.mapping(rule, "labelSelector")
-    any_space = isinstance(rule.get("namespaceSelector"), dict)
+    any_namespace = isinstance(rule.get("namespaceSelector"), dict)
     return (
         bool(selector)
-        and (any_space or fields.namespace(other) in spaces)
+        and (any_namespace or fields.namespace(other) in namespaces)
         and matches_selector(fields.strings(other, "metadata", "labels"), selector)
     )
 
 
-def _affinity(case: Case, pod: Object, node: Object) -> Iterator[str]:
-    """Between pods: what the pod demands, and what the pods that are there demand of it."""
+def _check_pod_affinity(case: Case, pod: Object, node: Object) -> Iterator[str]:
+    """Yield violations of the pod's affinity and anti-affinity, and of existing pods' anti-affinity."""
     for rule in fields.items(pod, "spec", "affinity", "podAffinity", _REQUIRED):
-        near = _there(case, rule, node)
-        first = matches_selector(fields.strings(pod, "metadata", "labels"), fields.value(rule, "labelSelector"))
-        alone = not any(_chosen(rule, pod, p) for group in _placed(case).values() for p in group)
-        if not any(_chosen(rule, pod, p) for p in near) and not (first and alone):
+        domain_pods = _get_domain_pods(case, rule, node)
+        selects_itself = matches_selector(
+            fields.strings(pod, "metadata", "labels"), fields.value(rule, "labelSelector")
+        )
+        no_matches = not any(_is_selected(rule, pod, p) for group in _group_pods_by_node(case).values() for p in group)
+        if not any(_is_selected(rule, pod, p) for p in domain_pods) and not (selects_itself and no_matches):
             yield "node(s) didn't match pod affinity rules"
     for rule in fields.items(pod, "spec", "affinity", "podAntiAffinity", _REQUIRED):
-        if any(_chosen(rule, pod, p) for p in _there(case, rule, node)):
+        if any(_is_selected(rule, pod, p) for p in _get_domain_pods(case, rule, node)):
             yield "node(s) didn't match pod anti-affinity rules"
-    for other, other_node, rule in _kept_apart(case):
+    for other, other_node, rule in _iter_anti_affinity_rules(case):
         key = fields.text(rule, "topologyKey")
-        same = _domain(node, key) is not None and _domain(node, key) == _domain(other_node, key)
-        if same and _chosen(rule, other, pod):
+        same_domain = _get_domain(node, key) is not None and _get_domain(node, key) == _get_domain(other_node, key)
+        if same_domain and _is_selected(rule, other, pod):
             yield "node(s) didn't satisfy existing pods anti-affinity rules"
 
 
 @once
-def _kept_apart(case: Case) -> Iterator[tuple[Object, Object, dict[str, Any]]]:
-    """Each pod that is there and wants others away, where it is, and whom."""
+def _iter_anti_affinity_rules(case: Case) -> Iterator[tuple[Object, Object, dict[str, Any]]]:
+    """Yield the pod, node and rule for each required anti-affinity rule of a scheduled pod."""
     for node in case.evidence.of(kinds.NODE):
-        for pod in _here(case, node):
+        for pod in _get_node_pods(case, node):
             for rule in fields.items(pod, "spec", "affinity", "podAntiAffinity", _REQUIRED):
                 yield pod, node, rule
 
 
-def _there(case: Case, rule: dict[str, Any], node: Object) -> list[Object]:
-    """Pods in the same topology domain as the node."""
+def _get_domain_pods(case: Case, rule: dict[str, Any], node: Object) -> list[Object]:
+    """Return the pods in the same topology domain as the node."""
     key = fields.text(rule, "topologyKey")
-    domain = _domain(node, key)
-    here = [n for n in case.evidence.of(kinds.NODE) if domain is not None and _domain(n, key) == domain]
-    return [p for n in here for p in _here(case, n)]
+    domain = _get_domain(node, key)
+    domain_nodes = [n for n in case.evidence.of(kinds.NODE) if domain is not None and _get_domain(n, key) == domain]
+    return [p for n in domain_nodes for p in _get_node_pods(case, n)]

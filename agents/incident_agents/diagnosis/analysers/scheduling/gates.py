@@ -1,4 +1,4 @@
-"""A scheduling gate holds pods back: no scheduler looks at them until whoever set it takes it away.
+"""Pods that the scheduler ignores until a controller removes their scheduling gate.
 
 https://kubernetes.io/docs/concepts/scheduling-eviction/pod-scheduling-readiness/
 """
@@ -14,40 +14,40 @@ from incident_agents.diagnosis.remedy import Remedy
 from incident_commander.api.causes import Cause
 from incident_commander.evidence import citing, fields
 
-_LONG = timedelta(minutes=10)
-_FORGOTTEN, _USUAL = 78, 40
-_QUEUE = "kueue.x-k8s.io/"
-"""To wait behind it for hours is what a queue is for: https://kueue.sigs.k8s.io/docs/tasks/run/plain_pods/"""
+_STUCK_AFTER = timedelta(minutes=10)
+_STUCK_CONFIDENCE, _DEFAULT_CONFIDENCE = 78, 40
+_KUEUE_PREFIX = "kueue.x-k8s.io/"
+"""Waiting for hours in Kueue is normal: https://kueue.sigs.k8s.io/docs/tasks/run/plain_pods/"""
 
 
 def gated(case: Case) -> Iterator[Finding]:
-    """One finding for each workload with such pods."""
+    """Yield a finding for each workload with pods blocked by a scheduling gate."""
     for workload in case.workloads:
-        held = [pod for pod in case.sick_of(workload) if fields.items(pod, "spec", "schedulingGates")]
-        if not held:
+        blocked = [pod for pod in case.sick_of(workload) if fields.items(pod, "spec", "schedulingGates")]
+        if not blocked:
             continue
-        gates = [fields.text(gate, "name") for gate in fields.items(held[0], "spec", "schedulingGates")]
+        gates = [fields.text(gate, "name") for gate in fields.items(blocked[0], "spec", "schedulingGates")]
         reason = f"scheduling gate {', '.join(gates)}"
-        waited = case.now - (fields.created(held[0]) or case.now)
-        queued = any(gate.startswith(_QUEUE) for gate in gates)
+        waited = case.now - (fields.created(blocked[0]) or case.now)
+        queued = any(gate.startswith(_KUEUE_PREFIX) for gate in gates)
         remedy = (
             Remedy(
-                explanation="It waits for its turn;",
-                action=f"its Workload says for what: kubectl describe workloads -n {workload.namespace}",
+                explanation="The pod is queued by Kueue.",
+                action=f"Its Workload shows why: kubectl describe workloads -n {workload.namespace}",
             )
             if queued
-            else f"See whether the controller that sets {reason} runs, and what it waits for: it takes the gate away."
+            else f"Check that the controller responsible for removing {reason} is running, and what it is waiting for."
         )
         yield of_workload(
             Cause.RECONCILIATION_PAUSED,
             workload,
-            held,
-            confidence=_FORGOTTEN if waited >= _LONG and not queued else _USUAL,
-            summary=f"{reason} holds pod {fields.name(held[0])} back, for {waited // timedelta(minutes=1)} min now",
-            evidence=[citing.of_object(held[0], "spec.schedulingGates[0].name")],
+            blocked,
+            confidence=_STUCK_CONFIDENCE if waited >= _STUCK_AFTER and not queued else _DEFAULT_CONFIDENCE,
+            summary=f"{reason} has blocked pod {fields.name(blocked[0])} for {waited // timedelta(minutes=1)} min",
+            evidence=[citing.of_object(blocked[0], "spec.schedulingGates[0].name")],
             facts={
                 "reason": reason,
                 "remedy": remedy,
-                "avoid": "more nodes, or deleting the pod: the next has it too",
+                "avoid": "adding nodes or deleting the pod: its replacement gets the same gate",
             },
         )

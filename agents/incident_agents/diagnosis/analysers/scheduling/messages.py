@@ -1,4 +1,4 @@
-"""What the scheduler says of a pod that finds no node, clause by clause ("0/4 nodes are available: ...")."""
+"""A parser for the scheduler's FailedScheduling messages ("0/4 nodes are available: ...")."""
 
 from __future__ import annotations
 
@@ -8,19 +8,19 @@ from dataclasses import dataclass
 from incident_commander.api.causes import Cause
 
 CORDONED = "node.kubernetes.io/unschedulable"
-_BACKGROUND = ("node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master")
-"""Taints that keep ordinary pods away on purpose: no reason while any other node is named."""
+_CONTROL_PLANE_TAINTS = ("node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master")
+"""Taints that exclude ordinary pods by design. They are reported only if there is no other reason."""
 
 TAINT = re.compile(r"taints? \{(?P<taint>[^}]*)\}")
 MISSING_CLAIM = re.compile(r'persistentvolumeclaim "(?P<claim>[^"]{1,253})" (?:not found|is being deleted)')
-_AFTERWARDS = re.compile(r"preemption:|no new claims to deallocate")
-"""What the scheduler tried when no node would do: it follows the reasons."""
+_POST_FILTER = re.compile(r"preemption:|no new claims to deallocate")
+"""The start of the PostFilter results, which follow the filter reasons."""
 _CLAUSE = re.compile(r"(?:^|[:,.] )(?:(?P<count>\d{1,6}) )?(?P<why>[^,:{]*(?:\{[^}]*\}[^,:{]*)*)")
 
 
 @dataclass(frozen=True, slots=True)
 class Reason:
-    """One clause: why so many nodes would not do. ``nodes`` 0: it is the same on all of them."""
+    """One reason for rejecting nodes. ``nodes`` is their count, or 0 if the reason applies to all nodes."""
 
     cause: Cause
     nodes: int
@@ -31,31 +31,31 @@ class Reason:
 
 
 def parse(message: str) -> list[Reason]:
-    """The scheduler's reasons, without what preemption would bring."""
-    head = _AFTERWARDS.split(message[:4000], maxsplit=1)[0]
+    """Return the filter reasons in a scheduler message, ignoring its preemption section."""
+    head = _POST_FILTER.split(message[:4000], maxsplit=1)[0]
     if (missing := MISSING_CLAIM.search(head)) is not None:
         return [Reason(Cause.UNSCHEDULABLE_VOLUME, 0, missing[0])]
-    found = []
+    reasons = []
     for clause in _CLAUSE.finditer(head.split("nodes are available:", 1)[-1].strip()):
-        why, nodes = clause["why"].strip(" ."), int(clause["count"] or 0)
-        if why and "nodes are available" not in why and (reason := reason_of(why, nodes)) is not None:
-            found.append(reason)
-    return found
+        text, nodes = clause["why"].strip(" ."), int(clause["count"] or 0)
+        if text and "nodes are available" not in text and (reason := reason_of(text, nodes)) is not None:
+            reasons.append(reason)
+    return reasons
 
 
 def reason_of(why: str, nodes: int) -> Reason | None:
-    """A single clause; None when it names no reason that is known."""
+    """Parse one clause of a scheduler message. Return None if it is not recognised."""
     taint = TAINT.search(why)
-    named = taint["taint"] if taint is not None else ""
-    cause = _cause(why, named)
+    taint_text = taint["taint"] if taint is not None else ""
+    cause = _classify_clause(why, taint_text)
     if cause is None:
         return None
-    key = re.split(r"[:=]", named, maxsplit=1)[0].strip()
-    return Reason(cause, nodes, why, named.startswith(_BACKGROUND), key)
+    key = re.split(r"[:=]", taint_text, maxsplit=1)[0].strip()
+    return Reason(cause, nodes, why, taint_text.startswith(_CONTROL_PLANE_TAINTS), key)
 
 
-def _cause(why: str, taint: str) -> Cause | None:
-    text = why.lower()
+def _classify_clause(clause: str, taint: str) -> Cause | None:
+    text = clause.lower()
     if taint or "taint" in text:
         return Cause.NODE_CORDONED if taint.startswith(CORDONED) else Cause.UNSCHEDULABLE_TAINT
     if "were unschedulable" in text:

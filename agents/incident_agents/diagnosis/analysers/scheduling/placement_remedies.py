@@ -1,4 +1,4 @@
-"""What lets a pod find a node that its own rules keep it from: which rule, and how it is loosened."""
+"""Advice for relaxing the placement constraints that make a pod unschedulable."""
 
 from __future__ import annotations
 
@@ -20,100 +20,113 @@ RENAMED: Mapping[str, str] = {
     "failure-domain.beta.kubernetes.io/zone": "topology.kubernetes.io/zone",
     "failure-domain.beta.kubernetes.io/region": "topology.kubernetes.io/region",
 }
-"""Labels and taints that nodes do not have any more, and what they have instead:
-https://kubernetes.io/docs/reference/labels-annotations-taints/"""
+"""Deprecated node labels and taints, mapped to their replacements:
+https://kubernetes.io/docs/reference/labels-annotations-taints/
+"""
 
 
 def loosened(case: Case, pod: Object, constraint: str) -> str:
-    """The remedy for one of the constraints that the cause knows; empty where nothing more can be said.
+    """Return advice for relaxing the constraint, or "" if there is nothing specific to add.
 
-    Of a release that came right before, the way back is shorter.
+    Also return "" right after a rollout, because rolling back is the quicker fix.
     """
     workload = case.workload_of(pod)
     if workload is not None and workload.recent_rollout and workload.before(Cause.UNSCHEDULABLE_AFFINITY) is not None:
         return ""
-    short = workload.short if workload is not None else f"Pod/{fields.name(pod)}"
+    target = workload.short if workload is not None else f"Pod/{fields.name(pod)}"
     if constraint == "nodeSelector":
-        return _labelled(case.evidence.of(kinds.NODE), fields.strings(pod, "spec", "nodeSelector"), short)
+        return _advise_on_node_selector(
+            case.evidence.of(kinds.NODE), fields.strings(pod, "spec", "nodeSelector"), target
+        )
     if constraint in ("podAntiAffinity", "hostPort") and workload is not None and workload.surges:
         return workload.one_by_one
-    if constraint == "hostPort" and (taken := _taken(case, pod, workload)) is not None:
-        return f"{taken[0]} has port {taken[1]} of the nodes already: give one of them another port, or do without one."
+    if constraint == "hostPort" and (conflict := _find_port_conflict(case, pod, workload)) is not None:
+        return (
+            f"{conflict[0]} already uses host port {conflict[1]}. Change or remove the hostPort of one of the two "
+            "workloads."
+        )
     if constraint in ("podAntiAffinity", "hostPort"):
         rule = "its podAntiAffinity" if constraint == "podAntiAffinity" else "its hostPort"
-        looser = ", or make the rule preferred instead of required" if constraint == "podAntiAffinity" else ""
+        alternative = ", or make the rule preferred instead of required" if constraint == "podAntiAffinity" else ""
         return Remedy(
-            f"Each pod of {short} wants a node for itself ({rule}): add a node, or run fewer replicas{looser}.",
-            target=short,
+            f"Each pod of {target} needs its own node ({rule}): add a node, or run fewer replicas{alternative}.",
+            target=target,
         )
-    return _spread(case, pod, workload, short) if constraint == "topologySpreadConstraints" else ""
+    return _advise_on_spread(case, pod, workload, target) if constraint == "topologySpreadConstraints" else ""
 
 
 def unlabelled(case: Case, pod: Object) -> str:
-    """The label by which the pod must spread, and that no node has: the scheduler passes over nodes without it.
+    """Return a required topologyKey that no node has as a label, or "". The scheduler skips nodes without it.
 
     https://kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints/#implicit-conventions
     """
     labels = [placement.labels_of(node) for node in case.evidence.of(kinds.NODE)]
     rules = fields.items(pod, "spec", "topologySpreadConstraints")
     keys = (fields.text(rule, "topologyKey") for rule in rules if rule.get("whenUnsatisfiable") != "ScheduleAnyway")
-    return next((key for key in keys if any(labels) and not any(key in own for own in labels)), "")
+    return next((key for key in keys if any(labels) and not any(key in node_labels for node_labels in labels)), "")
 
 
-def _spread(case: Case, pod: Object, workload: Workload | None, short: str) -> str:
-    anyway = f"whenUnsatisfiable: ScheduleAnyway in topologySpreadConstraints of {short}"
+def _advise_on_spread(case: Case, pod: Object, workload: Workload | None, target: str) -> str:
+    relaxed_setting = f"whenUnsatisfiable: ScheduleAnyway in topologySpreadConstraints of {target}"
     if (key := unlabelled(case, pod)) in RENAMED:
         return Remedy(
-            f"Write {RENAMED[key]} as topologyKey of {short}: nodes do not have the old label any more.", target=short
+            f"Set the topologyKey of {target} to {RENAMED[key]}: nodes no longer have the old label.", target=target
         )
     if key:
         return (
-            f"Set {anyway}, or a topologyKey that the nodes have; or label each: kubectl label nodes NODE {key}=VALUE"
+            f"Set {relaxed_setting}, or a topologyKey that the nodes have; or label each node: kubectl label nodes "
+            f"NODE {key}=VALUE"
         )
     if workload is not None and workload.kind != "Deployment":
-        return f"Add a node where {short} has fewest pods, or set {anyway}."
-    return f"Set {anyway}, or matchLabelKeys: [pod-template-hash], so that pods of the old revision do not count."
+        return f"Add a node where {target} has fewest pods, or set {relaxed_setting}."
+    return (
+        f"Set {relaxed_setting}, or matchLabelKeys: [pod-template-hash], so that pods of the old revision do not count."
+    )
 
 
-def _taken(case: Case, pod: Object, own: Workload | None) -> tuple[str, int] | None:
-    """Another workload with a port of the node that the pod wants, and that port."""
-    wanted = _host_ports(pod)
-    for other in (w for w in case.workloads if w is not own) if wanted else ():
-        for port in (_host_ports(other.living[0]) & wanted) if other.living else ():
+def _find_port_conflict(case: Case, pod: Object, workload: Workload | None) -> tuple[str, int] | None:
+    """Return the reference and port of another workload that uses one of the pod's host ports, or None."""
+    ports = _get_host_ports(pod)
+    for other in (w for w in case.workloads if w is not workload) if ports else ():
+        for port in (_get_host_ports(other.living[0]) & ports) if other.living else ():
             return other.ref, port
     return None
 
 
-def _host_ports(pod: Object) -> set[int]:
-    """On the node's network each port of a container is one of the node's."""
+def _get_host_ports(pod: Object) -> set[int]:
+    """Return the pod's host ports. With hostNetwork, every container port is a host port."""
     key = "containerPort" if fields.flag(pod, "spec", "hostNetwork") else "hostPort"
-    ports = (port for one in fields.items(pod, "spec", "containers") for port in fields.items(one, "ports"))
+    ports = (port for container in fields.items(pod, "spec", "containers") for port in fields.items(container, "ports"))
     return {number for port in ports if (number := fields.integer(port, key)) is not None}
 
 
-def _labelled(nodes: Sequence[Object], selector: Mapping[str, str], short: str) -> str:
-    """What no node has of a selector; nothing where the nodes were not read, or only the combination is missing."""
+def _advise_on_node_selector(nodes: Sequence[Object], selector: Mapping[str, str], target: str) -> str:
+    """Return advice about the first nodeSelector label that no node has.
+
+    Return "" if nodes were not collected or only the combination of labels is missing.
+    """
     if not nodes:
         return ""
     for key, value in selector.items():
         if any(placement.labels_of(node).get(key) == value for node in nodes):
             continue
-        if (now := RENAMED.get(key)) is not None:
+        if (replacement := RENAMED.get(key)) is not None:
             return Remedy(
-                f"Write {now} instead of {key} in nodeSelector of {short}: nodes do not have the old label any more.",
-                target=short,
+                f"Replace {key} with {replacement} in the nodeSelector of {target}: nodes no longer have the old "
+                "label.",
+                target=target,
             )
         return Remedy(
-            explanation=f"No node has the label {key}={value}:",
-            action=f"correct nodeSelector of {short}, or: kubectl label nodes NODE {key}={value}",
-            target=short,
+            explanation=f"No node has the label {key}={value}.",
+            action=f"Correct the nodeSelector of {target}, or run: kubectl label nodes NODE {key}={value}",
+            target=target,
         )
     return ""
 
 
 def tolerated(pod: Object, taint: str) -> str:
-    """What helps a pod that tolerates a taint by its former name."""
+    """Return advice if the pod tolerates the taint only under its deprecated name, otherwise ""."""
     former = next((old for old, new in RENAMED.items() if new == taint), "")
-    if former and any(one.get("key") == former for one in fields.items(pod, "spec", "tolerations")):
-        return f"Let it tolerate {taint} as well: nodes do not have the taint {former} any more."
+    if former and any(toleration.get("key") == former for toleration in fields.items(pod, "spec", "tolerations")):
+        return f"Add a toleration for {taint}, which has replaced the taint {former}."
     return ""

@@ -1,4 +1,4 @@
-"""A node refuses pods that the scheduler gave it: it counts otherwise, or a device of it is not well.
+"""Pods that the kubelet rejects at admission because of insufficient resources or an unhealthy device.
 
 https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/lifecycle/predicate.go and
 https://github.com/kubernetes/kubernetes/blob/master/pkg/kubelet/cm/devicemanager/manager.go
@@ -19,105 +19,109 @@ from incident_commander.evidence import citing, fields, pods
 from incident_commander.evidence.lines import clean_line
 from incident_commander.ports import Object
 
-_SURE, _REPLACED = 88, 40
-"""Its workload lacks pods, and it has enough by now: so it goes for a moment whenever a node starts anew."""
-_UNPLACED = 70
-"""Neither the node is known, nor who put the pods there."""
-_REFUSED = re.compile(r"OutOf(?P<resource>\S+)|UnexpectedAdmissionError|TopologyAffinityError", re.IGNORECASE)
+_IMPACT_CONFIDENCE, _REPLACED_CONFIDENCE = 88, 40
+"""The confidence while pods are missing, and once replaced. Brief rejections are normal after a node restart."""
+_UNKNOWN_NODE_CONFIDENCE = 70
+"""The confidence when neither the node nor how the pods were assigned to it is known."""
+_REJECTION_REASON = re.compile(r"OutOf(?P<resource>\S+)|UnexpectedAdmissionError|TopologyAffinityError", re.IGNORECASE)
 _DEVICE = re.compile(r"(?:unhealthy devices?|unavailable for) (?P<what>[\w./-]+)")
 
 
 def refused(case: Case) -> Iterator[Finding]:
-    """One finding for each node and reason, or for the workload, where it is not known to be the node's matter."""
-    refused = []
+    """Yield a finding for each node and rejection reason, or for the workload if it may bypass the scheduler."""
+    rejections = []
     for workload in case.workloads:
-        own = [pod for pod in workload.pods if _is_refused(case, pod)]
-        if own and (found := _past_scheduler(workload, own)) is not None:
-            yield found
+        rejected = [pod for pod in workload.pods if _is_rejected(case, pod)]
+        if rejected and (finding := _check_scheduler_bypass(workload, rejected)) is not None:
+            yield finding
         else:
-            refused += [(workload, pod) for pod in own]
-    for pairs in grouped(refused, lambda pair: (_node(pair[1]), fields.text(pair[1], "status", "reason"))).values():
-        name = _node(pairs[0][1])
+            rejections += [(workload, pod) for pod in rejected]
+    for pairs in grouped(
+        rejections, lambda pair: (_get_node_name(pair[1]), fields.text(pair[1], "status", "reason"))
+    ).values():
+        name = _get_node_name(pairs[0][1])
         node = case.find(kinds.NODE, "", name) or {"apiVersion": "v1", "kind": "Node", "metadata": {"name": name}}
         if name:
-            yield _finding(node, [w for w, _ in pairs], [pod for _, pod in pairs])
+            yield _build_finding(node, [w for w, _ in pairs], [pod for _, pod in pairs])
 
 
-def _is_refused(case: Case, pod: Object) -> bool:
-    made = fields.created(pod)
+def _is_rejected(case: Case, pod: Object) -> bool:
+    created_at = fields.created(pod)
     reason = fields.text(pod, "status", "reason")
-    return pods.phase(pod) == "Failed" and _REFUSED.fullmatch(reason) is not None and case.fresh(made)
+    return pods.phase(pod) == "Failed" and _REJECTION_REASON.fullmatch(reason) is not None and case.fresh(created_at)
 
 
-def _node(pod: Object) -> str:
+def _get_node_name(pod: Object) -> str:
     return fields.text(pod, "spec", "nodeName")
 
 
-def _past_scheduler(workload: Workload, refused: list[Object]) -> Finding | None:
-    """Its template names a node that is full; or may do so, where nothing says on which node its pods were.
+def _check_scheduler_bypass(workload: Workload, rejected: list[Object]) -> Finding | None:
+    """Return a finding if the template's nodeName pins pods to a full node, or may do so if the node is unknown.
 
     https://kubernetes.io/docs/concepts/scheduling-eviction/assign-pod-node/#nodename
     """
-    last, bound = refused[-1], _node(fields.mapping(workload.object, "spec", "template"))
+    last, pinned_node = rejected[-1], _get_node_name(fields.mapping(workload.object, "spec", "template"))
     reason = fields.text(last, "status", "reason")
-    resource = short["resource"] if (short := _REFUSED.fullmatch(reason)) is not None else ""
-    if not resource or (_node(last) and not bound):
+    resource = match["resource"] if (match := _REJECTION_REASON.fullmatch(reason)) is not None else ""
+    if not resource or (_get_node_name(last) and not pinned_node):
         return None
-    where = f"node {bound}" if bound else "their node"
-    words = f"{where} has too little {resource} left, and refuses pods of {workload.ref} ({reason})"
+    location = f"node {pinned_node}" if pinned_node else "their node"
+    summary = f"{location} has insufficient {resource} and rejects pods of {workload.ref} ({reason})"
     remedy = Remedy(
-        f"If spec.nodeName in the template of {workload.short} passes by the scheduler, replace "
-        f"it by a nodeSelector; else see who takes {resource} on their node past it (static pods, "
-        "a second scheduler).",
+        f"If the template of {workload.short} sets spec.nodeName, replace it with a nodeSelector. Otherwise find "
+        f"what uses {resource} on the node outside the scheduler's control (static pods, a second scheduler).",
         target=workload.short,
     )
-    evidence = [citing.of_object(pod, "status.reason") for pod in refused[-2:]]
-    if bound:
-        words += ": nodeName puts them there, past the scheduler"
+    evidence = [citing.of_object(pod, "status.reason") for pod in rejected[-2:]]
+    if pinned_node:
+        summary += ": nodeName assigns them there, bypassing the scheduler"
         remedy = Remedy(
-            f"Replace nodeName in the template of {workload.short} by a nodeSelector, so that the "
-            f"scheduler places its pods. If it must be node {bound}, free {resource} there, or "
-            "request less.",
+            f"Replace nodeName in the template of {workload.short} with a nodeSelector so that the scheduler places "
+            f"its pods. If they must run on node {pinned_node}, free {resource} there or request less.",
             target=workload.short,
         )
         evidence.insert(0, citing.of_object(workload.object, "spec.template.spec.nodeName"))
     return of_workload(
         Cause.UNSCHEDULABLE_RESOURCES,
         workload,
-        refused,
-        confidence=_REPLACED if workload.health.healthy is not False else _SURE if bound else _UNPLACED,
-        summary=words,
+        rejected,
+        confidence=_REPLACED_CONFIDENCE
+        if workload.health.healthy is not False
+        else _IMPACT_CONFIDENCE
+        if pinned_node
+        else _UNKNOWN_NODE_CONFIDENCE,
+        summary=summary,
         evidence=evidence,
         facts={"resource": resource, "reason": reason, "remedy": remedy},
     )
 
 
-def _finding(node: Object, workloads: list[Workload], refused: list[Object]) -> Finding:
-    name, reason = fields.name(node), fields.text(refused[-1], "status", "reason")
-    message = clean_line(fields.text(refused[-1], "status", "message"))
-    short = _REFUSED.fullmatch(reason)
+def _build_finding(node: Object, workloads: list[Workload], rejected: list[Object]) -> Finding:
+    name, reason = fields.name(node), fields.text(rejected[-1], "status", "reason")
+    message = clean_line(fields.text(rejected[-1], "status", "message"))
+    match = _REJECTION_REASON.fullmatch(reason)
     device = _DEVICE.search(message)
-    if short is not None and short["resource"]:
+    if match is not None and match["resource"]:
         cause, facts = Cause.NODE_PRESSURE, {"condition": reason}
         facts["remedy"] = (
-            f"Node {name} has less {short['resource']} left than the scheduler counts on: see who runs there past it "
-            "(static pods, spec.nodeName, a second scheduler), or cordon it; new pods then go elsewhere."
+            f"Node {name} has less free {match['resource']} than the scheduler assumes. Look for pods that bypass "
+            "the scheduler (static pods, spec.nodeName, a second scheduler), or cordon the node."
         )
     else:
-        what = device["what"] if device is not None else "its devices"
+        device_name = device["what"] if device is not None else "the affected device"
         cause, facts = Cause.NODE_FAULTY, {}
         facts["remedy"] = (
-            f"Restart the device plugin for {what} on node {name}, and look at the device itself; until then cordon "
-            "the node, so that new pods go elsewhere."
+            f"Restart the device plugin for {device_name} on node {name}, and check the device. Until then, cordon "
+            "the node so that new pods run elsewhere."
         )
-    lacks = any(w.health.healthy is False for w in workloads)
-    whose = ", ".join(dict.fromkeys(workload.ref for workload in workloads))
+    has_impact = any(w.health.healthy is False for w in workloads)
+    workload_refs = ", ".join(dict.fromkeys(workload.ref for workload in workloads))
     return of_object(
         cause,
         node,
-        confidence=_SURE if lacks else _REPLACED,
-        summary=f"node {name} refuses pods that the scheduler gave it ({whose[:200]}): {reason}: {message[:300]}",
-        evidence=[citing.of_object(pod, "status.message") for pod in refused[-3:]],
+        confidence=_IMPACT_CONFIDENCE if has_impact else _REPLACED_CONFIDENCE,
+        summary=f"node {name} rejects pods scheduled on it ({workload_refs[:200]}): {reason}: {message[:300]}",
+        evidence=[citing.of_object(pod, "status.message") for pod in rejected[-3:]],
         facts={"node": name, "reason": reason, **facts},
         about=workloads,
     )

@@ -1,4 +1,4 @@
-"""What the autoscaler of nodes does for a pod that finds none: it adds one, or it says why not."""
+"""The node autoscaler's response to an unschedulable pod: a scale-up, or the reason there is none."""
 
 from __future__ import annotations
 
@@ -14,58 +14,58 @@ from incident_commander.evidence import citing, fields
 from incident_commander.evidence.trim import event_time
 from incident_commander.ports import Object
 
-_ADDS = ("TriggeredScaleUp", "Nominated")
+_SCALE_UP_REASONS = ("TriggeredScaleUp", "Nominated")
 """Events of Cluster Autoscaler, and of Karpenter."""
-_ADDS_NONE = ("NotTriggerScaleUp", "FailedScaleUp", "FailedToScaleUpGroup", "FailedScheduling")
-_LIMIT = "Raise the maximum of the node group, or lower what its pods request."
+_NO_SCALE_UP_REASONS = ("NotTriggerScaleUp", "FailedScaleUp", "FailedToScaleUpGroup", "FailedScheduling")
+_GROUP_LIMIT_REMEDY = "Raise the maximum size of the node group, or lower the pod requests."
 _FAILURES = (
     Failure(
         "AddressesUsedUp",
-        "no addresses are left for a new one and its pods (IP space exhausted)",
-        "Give the cluster more addresses: another range of pods (on GKE for a new node pool), or a larger subnet; fewer"
-        " pods per node need smaller ranges.",
+        "no addresses are left for a new node and its pods (IP space exhausted)",
+        "Add a pod IP range (on GKE, for a new node pool) or expand the subnet. A lower maximum of pods per node "
+        "also saves addresses.",
     ),
     Failure(
         "MachinesSoldOut",
-        "the cloud has no such machine left in that zone: {why}",
-        "Allow other machine types and zones for the nodes, or wait until the cloud has some again. It is no matter "
-        "of quota.",
+        "the cloud provider has no capacity for this machine type in the zone: {why}",
+        "Allow other machine types and zones, or wait until capacity is available. Raising the quota will not help.",
     ),
     Failure(
         "MachineRefused",
-        "the cloud gives no machine: {why}",
-        "Raise the quota at the cloud, or allow other machine types and zones for the nodes.",
+        "the cloud provider rejected the request: {why}",
+        "Raise the cloud quota, or allow other machine types and zones.",
     ),
-    Failure("GroupAtMaximum", "its group of nodes is at its maximum", _LIMIT),
+    Failure("GroupAtMaximum", "the node group is at its maximum size", _GROUP_LIMIT_REMEDY),
     Failure(
         "ClusterAtMaximum",
-        "the cluster is at the maximum that the autoscaler is given",
-        "Raise the autoscaler's limit for the whole cluster, or lower what pods request.",
+        "the cluster has reached the autoscaler's limit",
+        "Raise the autoscaler's cluster-wide limit, or lower the pod requests.",
     ),
     Failure(
         "PoolAtLimit",
         "its NodePool is at its limits",
-        "Raise spec.limits of the NodePool, or lower what its pods request.",
+        "Raise spec.limits of the NodePool, or lower the pod requests.",
     ),
     Failure(
         "GroupInBackoff",
-        "the cloud gave no machine when it was last asked",
-        "See at the cloud why the last node was not made (quota, capacity, addresses); the autoscaler tries again.",
+        "the node group is in backoff after a failed scale-up",
+        "Check with the cloud provider why the last scale-up failed (quota, capacity, IP addresses). The autoscaler "
+        "retries automatically.",
     ),
     Failure(
         "GroupNotReady",
-        "its group of nodes has too many that are not ready",
-        "Mend or remove the nodes of the group that are not ready: until then the autoscaler leaves it alone.",
+        "the node group has too many unready nodes",
+        "Fix or remove the unready nodes. The autoscaler does not scale the node group until then.",
     ),
     Failure(
         "MachineTooSmall",
-        "no machine that it may order is large enough for the pod",
-        "Lower what the pod requests, or allow larger machines in the requirements of the NodePool.",
+        "no allowed machine type is large enough for the pod",
+        "Lower the pod's requests, or allow larger machines in the requirements of the NodePool.",
     ),
     Failure(
         "NodeUnsuited",
-        "a new node would not suit the pod either",
-        "Change what the pod asks for (requests, selector, tolerations), or add a group of nodes that suits it.",
+        "the pod would not fit on a new node either",
+        "Change the pod's requests, selector or tolerations, or add a node group that satisfies them.",
     ),
 )
 """https://github.com/kubernetes/autoscaler/blob/master/cluster-autoscaler/core/scaleup/orchestrator/skipped_reasons.go,
@@ -74,7 +74,7 @@ and the events in https://github.com/kubernetes-sigs/karpenter/blob/main/pkg/con
 
 @dataclass(frozen=True, slots=True)
 class ScaleUp:
-    """``reason`` is empty when a node is on its way."""
+    """The outcome of a scale-up for a pod. ``reason`` is empty while a node is being added."""
 
     reason: str
     words: str
@@ -83,45 +83,61 @@ class ScaleUp:
 
 
 def scale_up(case: Case, pod: Object) -> ScaleUp | None:
-    """What the autoscaler said last about the pod; None where none spoke."""
-    found: ScaleUp | None = None
-    for event in sorted(case.events(pod, *_ADDS, *_ADDS_NONE), key=event_time, reverse=True):
-        if fields.text(event, "reason") in _ADDS:
-            return found or _unmet(case, event) or ScaleUp("", _COMES, "Wait for the new node.", citing.of_event(event))
-        told = recognised(fields.text(event, "message"), _FAILURES)
-        # That the cloud refused says more than that nobody asks it again yet.
-        if told is not None and (found is None or found.reason == "GroupInBackoff"):
-            failure, named = told
-            words = f"the autoscaler adds no node: {failure.words.format_map(named)}"
-            unknown = failure.reason == "NodeUnsuited" and "Insufficient ephemeral-storage" in named.get("why", "")
-            found = ScaleUp(failure.reason, words, _FROM_ZERO if unknown else failure.remedy, citing.of_event(event))
-    return found
+    """Return the latest scale-up outcome from the pod's autoscaler events, or None if there is none."""
+    outcome: ScaleUp | None = None
+    for event in sorted(case.events(pod, *_SCALE_UP_REASONS, *_NO_SCALE_UP_REASONS), key=event_time, reverse=True):
+        if fields.text(event, "reason") in _SCALE_UP_REASONS:
+            return (
+                outcome
+                or _check_provision_timeout(case, event)
+                or ScaleUp("", _IN_PROGRESS_TEXT, "Wait for the new node.", citing.of_event(event))
+            )
+        match = recognised(fields.text(event, "message"), _FAILURES)
+        # Prefer the cloud provider's error to the backoff that follows it.
+        if match is not None and (outcome is None or outcome.reason == "GroupInBackoff"):
+            failure, groups = match
+            detail = f"the autoscaler cannot add a node: {failure.words.format_map(groups)}"
+            lacks_storage = failure.reason == "NodeUnsuited" and "Insufficient ephemeral-storage" in groups.get(
+                "why", ""
+            )
+            outcome = ScaleUp(
+                failure.reason,
+                detail,
+                _SCALE_FROM_ZERO_REMEDY if lacks_storage else failure.remedy,
+                citing.of_event(event),
+            )
+    return outcome
 
 
-_FROM_ZERO = Remedy(
-    explanation="The autoscaler may know no ephemeral-storage of a group with 0 nodes:",
-    action="state it in the group's node template (AWS: tag "
-    "k8s.io/cluster-autoscaler/node-template/resources/ephemeral-storage), or keep one node. If "
-    "its disks are too small, request less.",
+_SCALE_FROM_ZERO_REMEDY = Remedy(
+    explanation="The autoscaler may not know the ephemeral-storage of a group with 0 nodes.",
+    action=(
+        "Set it in the node template (AWS: tag "
+        "k8s.io/cluster-autoscaler/node-template/resources/ephemeral-storage), or keep one node. If the disks are "
+        "too small, request less."
+    ),
 )
 """https://github.com/kubernetes/autoscaler/issues/1650 and https://github.com/kubernetes/autoscaler/issues/1869"""
-_COMES = "the autoscaler adds a node for it"
-_PATIENCE = timedelta(minutes=15)
-"""As long Cluster Autoscaler waits for a machine before it takes it for failed (``--max-node-provision-time``)."""
-_LAUNCH = re.compile(r"Status Reason: (?P<why>[^\n]{1,300}?)\.? Launching EC2 instance failed")
+_IN_PROGRESS_TEXT = "the autoscaler is adding a node for it"
+_PROVISION_TIMEOUT = timedelta(minutes=15)
+"""The default of Cluster Autoscaler's ``--max-node-provision-time``."""
+_LAUNCH_ERROR = re.compile(r"Status Reason: (?P<why>[^\n]{1,300}?)\.? Launching EC2 instance failed")
 """https://docs.aws.amazon.com/autoscaling/ec2/userguide/ec2-auto-scaling-troubleshooting.html"""
 
 
-def _unmet(case: Case, event: Object) -> ScaleUp | None:
-    """A node that was asked for long ago, and has not come; the cloud says why, where somebody asked it."""
-    asked = fields.parse_moment(event_time(event))
-    if asked is None or case.now - asked < _PATIENCE:
+def _check_provision_timeout(case: Case, event: Object) -> ScaleUp | None:
+    """Return a failed outcome if the scale-up has timed out, with the EC2 launch error if it is in saved output."""
+    requested_at = fields.parse_moment(event_time(event))
+    if requested_at is None or case.now - requested_at < _PROVISION_TIMEOUT:
         return None
-    words = f"the autoscaler asked for a node {(case.now - asked).total_seconds() // 60:.0f} min ago, and none has come"
+    detail = (
+        f"the autoscaler requested a node {(case.now - requested_at).total_seconds() // 60:.0f} min ago, but none "
+        "has joined"
+    )
     for note in case.evidence.notes:
         for line in note.lines:
-            if (told := _LAUNCH.search(line)) is not None:
-                remedy = f"Mend what the cloud says of the group of nodes, as in its launch template: {told['why']}"
-                return ScaleUp("MachineRefused", f"{words}: {told['why']}", remedy, citing.of_note(note, line))
-    remedy = "See at the cloud why the group of nodes makes no machine: its activity history says so."
-    return ScaleUp("MachineRefused", words, remedy, citing.of_event(event))
+            if (match := _LAUNCH_ERROR.search(line)) is not None:
+                remedy = f"Fix the node group's launch error, for example in its launch template: {match['why']}"
+                return ScaleUp("MachineRefused", f"{detail}: {match['why']}", remedy, citing.of_note(note, line))
+    remedy = "Check the node group's activity history at the cloud provider to see why no instance was launched."
+    return ScaleUp("MachineRefused", detail, remedy, citing.of_event(event))

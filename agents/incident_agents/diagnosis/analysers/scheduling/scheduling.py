@@ -1,4 +1,4 @@
-"""A pod finds no node. The scheduler says why, node by node; else its filters are tried again."""
+"""Unschedulable pods, explained from the scheduler's message or by simulating its filters."""
 
 from __future__ import annotations
 
@@ -47,171 +47,181 @@ QUESTION = Question(
     needs=Needs(kinds=(kinds.NODE,), events=True),
 )
 
-_OF_THE_NODE = "node.kubernetes.io/"
-"""Taints that the node controller puts: the node is the matter, not the pod."""
-_OF_CLOUDS = "node.cloudprovider.kubernetes.io/"
-_PASSING = {
-    "node.cloudprovider.kubernetes.io/uninitialized": "Look at the cloud controller manager: it takes that taint off "
-    "each new node, and has not done so.",
+_NODE_TAINT_PREFIX = "node.kubernetes.io/"
+"""Taints set by the node controller indicate a problem with the node, not the pod."""
+_CLOUD_TAINT_PREFIX = "node.cloudprovider.kubernetes.io/"
+_TEMPORARY_TAINTS = {
+    "node.cloudprovider.kubernetes.io/uninitialized": (
+        "Check the cloud controller manager: it should remove this taint from each new node."
+    ),
     "ToBeDeletedByClusterAutoscaler": "Wait, or add nodes: the autoscaler is removing that node.",
-    "karpenter.sh/disrupted": "Wait: Karpenter replaces that node.",
-    "node.cilium.io/agent-not-ready": "Look at the Cilium pod of that node: it takes the taint off when it works.",
-    "ebs.csi.aws.com/agent-not-ready": "Look at the EBS driver's pod of that node: it takes the taint off.",
+    "karpenter.sh/disrupted": "Wait: Karpenter is replacing that node.",
+    "node.cilium.io/agent-not-ready": "Check the Cilium pod on that node: it removes the taint once it is ready.",
+    "ebs.csi.aws.com/agent-not-ready": "Check the EBS driver pod on that node: it removes the taint once it is ready.",
 }
-"""Taints that somebody takes off again, by the beginning of their key: to tolerate them is no help."""
-_OF_VOLUMES = {
-    "max volume count": "Add nodes, or delete volumes that nobody uses: each of these machines has as many as it can "
-    "take.",
+"""Remedies by key prefix for taints that a controller removes. Tolerating these taints does not help."""
+_VOLUME_REMEDIES = {
+    "max volume count": "Add nodes or delete unused volumes: these nodes have reached their volume attachment limit.",
     "ReadWriteOncePod": Remedy(
-        explanation="Its claim serves one pod only:",
-        action="end the pod that has it (kubectl describe pvc: Used By), or give each pod a claim of its own.",
+        explanation="The claim can be used by only one pod.",
+        action="Stop the pod that uses it (kubectl describe pvc: Used By), or give each pod its own claim.",
     ),
     "node affinity": Remedy(
-        explanation="Its volume is in another zone, or on another node:",
-        action="add room there (kubectl describe pv says where).",
+        explanation="The volume is in another zone or on another node.",
+        action="Add capacity there (kubectl describe pv shows the location).",
     ),
 }
-"""By words of the scheduler, where no more is known."""
-_RETOLD, _PASSES = 4, 26
-"""How much less sure: the filters were tried again here; and a node passes them, so something is not known."""
+"""Fallback remedies, keyed by a substring of the scheduler's message."""
+_SIMULATED_PENALTY, _INCONCLUSIVE_PENALTY = 4, 26
+"""Confidence penalties: the filters were simulated; a node passed the simulation, so evidence is incomplete."""
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each workload with pods that cannot be scheduled, and for the nodes behind it."""
-    for group in grouped((one for one in case.sick if _is_stuck(one[1])), lambda one: one[0].ref).values():
-        yield from _findings(case, group[0][0], [pod for _, pod in group])
+    """Yield findings for workloads with unschedulable pods, and for nodes that are cordoned or reject pods."""
+    for group in grouped((pair for pair in case.sick if _is_unschedulable(pair[1])), lambda pair: pair[0].ref).values():
+        yield from _build_findings(case, group[0][0], [pod for _, pod in group])
     yield from refused(case)
 
 
-def _is_stuck(pod: Object) -> bool:
-    """Whether it finds no node, and is not held back on purpose."""
-    told = fields.condition(pod, "PodScheduled")
-    return pods.phase(pod) == "Pending" and told.get("status") == "False" and told.get("reason") != "SchedulingGated"
+def _is_unschedulable(pod: Object) -> bool:
+    """Return True if the pod is unschedulable for a reason other than a scheduling gate."""
+    condition = fields.condition(pod, "PodScheduled")
+    return (
+        pods.phase(pod) == "Pending"
+        and condition.get("status") == "False"
+        and condition.get("reason") != "SchedulingGated"
+    )
 
 
-def _findings(case: Case, workload: Workload, waiting: list[Object]) -> Iterator[Finding]:
+def _build_findings(case: Case, workload: Workload, waiting: list[Object]) -> Iterator[Finding]:
     pod = waiting[0]
-    message, evidence = _message(case, pod)
-    told = parse(message)
-    found, doubt = (told, 0) if told or not _is_silent(message) else _tried(case, pod)
-    reasons = _meant(case, pod, _spelled_out(case, pod, found))
-    telling = [r for r in reasons if not r.background] or reasons
-    telling.sort(
+    message, evidence = _get_scheduler_message(case, pod)
+    parsed = parse(message)
+    raw_reasons, penalty = (parsed, 0) if parsed or not _lacks_scheduler_text(message) else _simulate_filters(case, pod)
+    reasons = _mark_background(case, pod, _add_taint_keys(case, pod, raw_reasons))
+    relevant = [r for r in reasons if not r.background] or reasons
+    relevant.sort(
         key=lambda r: (
-            not _is_unopened(case, pod, r),
-            not (r.cause is Cause.NODE_CORDONED and _has_room(case, pod)),
+            not _is_startup_taint_overdue(case, pod, r),
+            not (r.cause is Cause.NODE_CORDONED and _fits_cordoned_node(case, pod)),
             -_WEIGHT.get(r.cause, 0) * 1000 - r.nodes,
         )
     )
     changed = {
         c for spec in fields.items(pod, "spec", "containers") for c in workload.changed(fields.text(spec, "name"))
     }
-    for place, reason in enumerate(telling[:3]):
-        confidence = 90 if len(telling) == 1 else (80 if place == 0 else 50)
+    for rank, reason in enumerate(relevant[:3]):
+        confidence = 90 if len(relevant) == 1 else (80 if rank == 0 else 50)
         if workload.recent_rollout and changed & set(reason.cause.record.brought_by.split()):
             confidence += 6
-        confidence -= doubt
+        confidence -= penalty
         if reason.cause is Cause.NODE_CORDONED:
-            yield from _cordoned(case, workload, waiting, confidence, evidence)
+            yield from _report_cordoned_node(case, workload, waiting, confidence, evidence)
             continue
-        note, facts, more = _details(case, pod, reason)
-        growth = scale_up(case, pod) if place == 0 else None
-        gone = preempted(case, workload) if reason.cause is Cause.UNSCHEDULABLE_RESOURCES else None
-        if gone is not None:
-            note, more = f"{note}; {gone.words}", [*more, *gone.cited]
-            facts = {"remedy": gone.remedy} | facts
-        if growth is not None:
-            note, more = f"{note}; {growth.words}", [*more, growth.evidence]
-            facts = {"remedy": growth.remedy} | {k: v for k, v in facts.items() if v} | {"reason": growth.reason}
-        if place == 0 and workload.surges and not changed & set(reason.cause.record.brought_by.split()):
-            note = (
-                f"{note}; its rollout wants one pod more than the {workload.health.desired} that run, before one goes"
+        note, facts, citations = _explain_reason(case, pod, reason)
+        autoscaling = scale_up(case, pod) if rank == 0 else None
+        preemption = preempted(case, workload) if reason.cause is Cause.UNSCHEDULABLE_RESOURCES else None
+        if preemption is not None:
+            note, citations = f"{note}; {preemption.words}", [*citations, *preemption.cited]
+            facts = {"remedy": preemption.remedy} | facts
+        if autoscaling is not None:
+            note, citations = f"{note}; {autoscaling.words}", [*citations, autoscaling.evidence]
+            facts = (
+                {"remedy": autoscaling.remedy} | {k: v for k, v in facts.items() if v} | {"reason": autoscaling.reason}
             )
+        if rank == 0 and workload.surges and not changed & set(reason.cause.record.brought_by.split()):
+            note = f"{note}; the rollout needs a surge pod in addition to the {workload.health.desired} running"
             if reason.cause is Cause.UNSCHEDULABLE_RESOURCES:
-                unknown = not case.evidence.of(kinds.NODE)  # then what it says of devices is a guess
+                no_nodes = not case.evidence.of(kinds.NODE)  # without nodes, advice about devices is a guess
                 facts = (
                     facts
-                    if facts.get("remedy") and not unknown
+                    if facts.get("remedy") and not no_nodes
                     else facts | {"remedy": f"{workload.one_by_one} Or add a node."}
                 )
             elif "ReadWriteOncePod" in reason.detail:
                 facts["remedy"] = workload.one_by_one
-        where = f"on {reason.nodes} node{'s' if reason.nodes > 1 else ''}" if reason.nodes else "on all nodes"
+        scope = f"on {reason.nodes} node{'s' if reason.nodes > 1 else ''}" if reason.nodes else "on all nodes"
         finding = of_workload(
             reason.cause,
             workload,
             waiting,
             confidence=confidence,
-            summary=f"pod {fields.name(pod)} finds no node: {reason.detail} {where}{note}",
-            evidence=[*evidence, *more],
+            summary=f"pod {fields.name(pod)} is unschedulable: {reason.detail} {scope}{note}",
+            evidence=[*evidence, *citations],
             facts={"avoid": reason.cause.record.avoid} | facts,
-            depends_on=_points_to(case, pod, reason),
+            depends_on=_list_dependencies(case, pod, reason),
         )
-        first = gone.by_default if gone is not None else None
-        yield finding if first is None else replace(finding, object=target_of(first))
+        default_class = preemption.by_default if preemption is not None else None
+        yield finding if default_class is None else replace(finding, object=target_of(default_class))
 
 
-def _tried(case: Case, pod: Object) -> tuple[list[Reason], int]:
-    """By the objects. Where a node would do as far as is known, what is not known is who else takes its room."""
-    found = filters.filtered(case, pod)
-    if not found.passed and not found.reasons and scale_up(case, pod) is not None:  # no node was read
-        return [Reason(Cause.UNSCHEDULABLE_RESOURCES, 0, "Insufficient room")], _RETOLD
-    if not found.passed:
-        return list(found.reasons), _RETOLD
-    nodes = [n for n in case.evidence.of(kinds.NODE) if fields.name(n) in found.passed]
-    tightest = filters.tightest(case, pod, nodes)
-    room = [Reason(Cause.UNSCHEDULABLE_RESOURCES, len(nodes), f"Insufficient {tightest}")] if tightest else []
-    return [*room, *found.reasons], _PASSES
+def _simulate_filters(case: Case, pod: Object) -> tuple[list[Reason], int]:
+    """Return reasons from the simulated filters, and a confidence penalty.
+
+    If a node passes every filter, assume that uncollected pods use its capacity.
+    """
+    result = filters.filtered(case, pod)
+    if not result.passed and not result.reasons and scale_up(case, pod) is not None:  # no nodes were collected
+        return [Reason(Cause.UNSCHEDULABLE_RESOURCES, 0, "Insufficient room")], _SIMULATED_PENALTY
+    if not result.passed:
+        return list(result.reasons), _SIMULATED_PENALTY
+    nodes = [n for n in case.evidence.of(kinds.NODE) if fields.name(n) in result.passed]
+    scarcest = filters.tightest(case, pod, nodes)
+    shortage = [Reason(Cause.UNSCHEDULABLE_RESOURCES, len(nodes), f"Insufficient {scarcest}")] if scarcest else []
+    return [*shortage, *result.reasons], _INCONCLUSIVE_PENALTY
 
 
-def _spelled_out(case: Case, pod: Object, reasons: list[Reason]) -> list[Reason]:
-    """The reasons again, with the taints of the nodes where the scheduler only counts them (newer ones do)."""
-    found = []
+def _add_taint_keys(case: Case, pod: Object, reasons: list[Reason]) -> list[Reason]:
+    """Add taint keys from the nodes to reasons that omit them, as messages from newer schedulers do."""
+    expanded = []
     for reason in reasons:
         unnamed = reason.cause is Cause.UNSCHEDULABLE_TAINT and not reason.taint
-        open_ = [n for n in case.evidence.of(kinds.NODE) if unnamed and not fields.flag(n, "spec", "unschedulable")]
-        counted = Counter(taints[0] for n in open_ if (taints := placement.untolerated(pod, n)))
-        named = [reason_of(f"node(s) had untolerated taint {{{taint}}}", nodes) for taint, nodes in counted.items()]
-        found += [r for r in named if r is not None] or [reason]
-    return found
+        schedulable = [
+            n for n in case.evidence.of(kinds.NODE) if unnamed and not fields.flag(n, "spec", "unschedulable")
+        ]
+        counts = Counter(taints[0] for n in schedulable if (taints := placement.untolerated(pod, n)))
+        with_keys = [reason_of(f"node(s) had untolerated taint {{{taint}}}", nodes) for taint, nodes in counts.items()]
+        expanded += [r for r in with_keys if r is not None] or [reason]
+    return expanded
 
 
-def _meant(case: Case, pod: Object, reasons: list[Reason]) -> list[Reason]:
-    """The reasons again, with what is only background marked.
+def _mark_background(case: Case, pod: Object, reasons: list[Reason]) -> list[Reason]:
+    """Return the reasons with the irrelevant ones marked as background.
 
-    The scheduler names for each node the first filter that it fails, so most clauses are about nodes that never
-    were for this pod. When its own selector, its affinity and its volumes accept some nodes, those were meant: what
-    keeps the pod from *them* is the reason. A cordoned or tainted node of the control plane is never meant by an
-    ordinary pod.
+    The scheduler reports the first failing filter for every node, so most clauses concern nodes that the pod was never
+    meant for. If its selector, affinity and volumes accept some nodes, only the reasons for those nodes matter.
+    Cordoned or tainted control plane nodes are irrelevant to ordinary pods.
     """
     nodes = case.evidence.of(kinds.NODE)
-    every = _accepted(case, pod)
+    eligible = _find_eligible_nodes(case, pod)
     owner = controller(pod)
-    for_one = owner is not None and owner.kind == kinds.DAEMON_SET.kind  # its pods are for one node each
-    accepted = every if for_one else [n for n in every if not _kept_free(n, nodes)]
-    narrowed = len(accepted) < len([n for n in nodes if not _kept_free(n, nodes)])
-    shut = [n for n in accepted if fields.flag(n, "spec", "unschedulable")]
-    found = []
+    is_daemon = owner is not None and owner.kind == kinds.DAEMON_SET.kind  # each DaemonSet pod targets one node
+    accepted = eligible if is_daemon else [n for n in eligible if not _is_dedicated_control_plane(n, nodes)]
+    narrowed = len(accepted) < len([n for n in nodes if not _is_dedicated_control_plane(n, nodes)])
+    cordoned = [n for n in accepted if fields.flag(n, "spec", "unschedulable")]
+    marked = []
     for reason in reasons:
-        of_volume = reason.cause is Cause.UNSCHEDULABLE_VOLUME and "node affinity" in reason.detail
-        by_node = any(words in reason.detail.lower() for words in ("node affinity", "nodeaffinity", "selector"))
-        of_node = of_volume or (reason.cause is Cause.UNSCHEDULABLE_AFFINITY and by_node)
-        open_ = reason.cause is Cause.NODE_CORDONED and bool(nodes) and not shut
-        background = reason.background or (bool(accepted) and of_node) or open_
+        volume_affinity = reason.cause is Cause.UNSCHEDULABLE_VOLUME and "node affinity" in reason.detail
+        mentions_affinity = any(
+            keyword in reason.detail.lower() for keyword in ("node affinity", "nodeaffinity", "selector")
+        )
+        node_mismatch = volume_affinity or (reason.cause is Cause.UNSCHEDULABLE_AFFINITY and mentions_affinity)
+        irrelevant_cordon = reason.cause is Cause.NODE_CORDONED and bool(nodes) and not cordoned
+        background = reason.background or (bool(accepted) and node_mismatch) or irrelevant_cordon
         if reason.cause is Cause.UNSCHEDULABLE_TAINT and narrowed and accepted:
             keys = {key for n in accepted for key in placement.untolerated(pod, n)}
             background = background or reason.taint not in keys
-        found.append(replace(reason, background=background))
-    return found
+        marked.append(replace(reason, background=background))
+    return marked
 
 
-def _accepted(case: Case, pod: Object) -> list[Object]:
-    """The nodes that the pod would accept, and from which its volumes can be reached."""
+def _find_eligible_nodes(case: Case, pod: Object) -> list[Object]:
+    """Return the nodes that satisfy the pod's selector, node affinity and volume topology."""
     return [n for n in placement.allowed(pod, case.evidence.of(kinds.NODE)) if filters.reachable(case, pod, n)]
 
 
-def _kept_free(node: Object, nodes: Sequence[Object]) -> bool:
-    """A node of the control plane, while there are others."""
+def _is_dedicated_control_plane(node: Object, nodes: Sequence[Object]) -> bool:
+    """Return True for a control plane node in a cluster that also has worker nodes."""
     return placement.is_control_plane(node) and not all(placement.is_control_plane(n) for n in nodes)
 
 
@@ -222,135 +232,148 @@ _WEIGHT = {
     Cause.NODE_CORDONED: 1,
     Cause.UNSCHEDULABLE_TAINT: 1,
 }
-"""Which of several reasons is named first: those that hold for the pod on any node, then by number of nodes."""
+"""The ranking of reasons. Those that apply on any node come first; ties go to the higher node count."""
 
 
-def _message(case: Case, pod: Object) -> tuple[str, list[Citation]]:
+def _get_scheduler_message(case: Case, pod: Object) -> tuple[str, list[Citation]]:
     conditions = fields.items(pod, "status", "conditions")
-    at = next(n for n, c in enumerate(conditions) if c.get("type") == "PodScheduled")
-    message = fields.text(conditions[at], "message")
-    events = sorted(case.events(pod, "FailedScheduling"), key=lambda event: _is_silent(fields.text(event, "message")))
-    if not _is_silent(message) or (message and not events):
-        return message, [citing.of_object(pod, f"status.conditions[{at}].message")]
+    index = next(n for n, c in enumerate(conditions) if c.get("type") == "PodScheduled")
+    message = fields.text(conditions[index], "message")
+    events = sorted(
+        case.events(pod, "FailedScheduling"), key=lambda event: _lacks_scheduler_text(fields.text(event, "message"))
+    )
+    if not _lacks_scheduler_text(message) or (message and not events):
+        return message, [citing.of_object(pod, f"status.conditions[{index}].message")]
     if events:
         return fields.text(events[0], "message"), [citing.of_event(events[0])]
-    return "", [citing.of_object(pod, f"status.conditions[{at}].reason")]
+    return "", [citing.of_object(pod, f"status.conditions[{index}].reason")]
 
 
-def _is_silent(message: str) -> bool:
-    """Whether it has no word of the scheduler. Karpenter gives its own events the same reason, and begins them so.
+def _lacks_scheduler_text(message: str) -> bool:
+    """Return True if the message is empty or comes from Karpenter, which also emits FailedScheduling events.
 
     https://github.com/kubernetes-sigs/karpenter/blob/main/pkg/controllers/provisioning/scheduling/events.go
     """
     return not message or message.startswith("Failed to schedule pod")
 
 
-def _helps(reason: Reason) -> str:
-    """With a volume, where no more is known than what the scheduler says."""
-    return next((helps for words, helps in _OF_VOLUMES.items() if words in reason.detail), "")
+def _advise_on_volume(reason: Reason) -> str:
+    """Return generic advice for a volume-related scheduling failure, or ""."""
+    return next((remedy for keyword, remedy in _VOLUME_REMEDIES.items() if keyword in reason.detail), "")
 
 
-_MOST = 0.4
-"""Of what the nodes have."""
-_CROWD = 10
+_MIN_RESERVED_RATIO = 0.4
+"""The fraction of allocatable capacity that a group of pods must request to be reported."""
+_MIN_GROUP_PODS = 10
 
 
-def _reserved(case: Case, pod: Object, resource: str) -> str:
-    """Who has reserved most of it, where that is a crowd of small ones such as previews or runs of a pipeline."""
+def _describe_reservations(case: Case, pod: Object, resource: str) -> str:
+    """Return a summary suffix if many similar pods, such as previews or CI runs, reserve much of the resource."""
     total = sum(fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.of(kinds.NODE))
     placed = [p for p in case.evidence.of(kinds.POD) if fields.text(p, "spec", "nodeName") and not pods.finished(p)]
-    for stem, alike in sorted(grouped(placed, _stem).items(), key=lambda one: -len(one[1]))[:1]:
-        taken = sum(filters.requested(p, resource) for p in alike)
-        if len(alike) >= _CROWD and total and taken >= _MOST * float(total) and stem != _stem(pod):
-            names = f"as {fields.name(alike[0])} in namespace {fields.namespace(alike[0])}"
-            return f"; {len(alike)} pods ({names}) have reserved {float(taken) / float(total):.0%} of it"
+    for prefix, group in sorted(grouped(placed, _get_name_prefix).items(), key=lambda item: -len(item[1]))[:1]:
+        reserved = sum(filters.requested(p, resource) for p in group)
+        if (
+            len(group) >= _MIN_GROUP_PODS
+            and total
+            and reserved >= _MIN_RESERVED_RATIO * float(total)
+            and prefix != _get_name_prefix(pod)
+        ):
+            example = f"such as {fields.name(group[0])} in namespace {fields.namespace(group[0])}"
+            return f"; {len(group)} pods ({example}) have reserved {float(reserved) / float(total):.0%} of it"
     return ""
 
 
-def _stem(pod: Object) -> str:
-    """The first word of a name, which those of one kind have in common."""
+def _get_name_prefix(pod: Object) -> str:
+    """Return the pod name up to the first hyphen, which related pods share."""
     return fields.name(pod).partition("-")[0]
 
 
-def _lacking(case: Case, pod: Object, resource: str) -> tuple[str, dict[str, str], list[Citation]]:
-    requested, cited = _requested(pod, resource)
+def _explain_shortage(case: Case, pod: Object, resource: str) -> tuple[str, dict[str, str], list[Citation]]:
+    requested, cited = _find_largest_request(pod, resource)
     note = f" (requested: {requested})" if requested else ""
-    note += _reserved(case, pod, resource)
+    note += _describe_reservations(case, pod, resource)
     facts = {"resource": resource, "requested": requested}
-    most = [fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.of(kinds.NODE)]
-    if "/" in resource and most and not any(most):
+    allocatable = [fields.quantity(n, "status", "allocatable", resource) or 0 for n in case.evidence.of(kinds.NODE)]
+    if "/" in resource and allocatable and not any(allocatable):
         note = f"{note}, and no node offers any"
-        facts["remedy"] = f"Add a node that has {resource}; if there is one, its device plugin does not report it."
-    elif "/" in resource and not most:
         facts["remedy"] = (
-            f"See Allocatable in kubectl describe node: where it has no {resource}, its device plugin does not run or "
-            "reports none; else all are in use, and it takes more nodes."
+            f"Add a node that has {resource}; if one exists, check why its device plugin does not advertise it."
         )
-    elif resource == "pods" and any(most):
-        note = f"{note}: each takes {max(most):.0f} at most"
+    elif "/" in resource and not allocatable:
         facts["remedy"] = (
-            "Add nodes, or have each take more pods: larger machines, maxPods of the kubelet, and on AWS more "
-            "addresses for each (ENABLE_PREFIX_DELEGATION of the VPC CNI)."
+            f"Check Allocatable in kubectl describe node. If {resource} is missing, the device plugin is not running "
+            "or advertises none. Otherwise all are in use: add nodes."
         )
-    elif any(most) and filters.requested(pod, resource) > max(most):
-        note = f"{note}, more than any node has in all"
-        facts["remedy"] = f"Lower the request for {resource}, or add larger nodes: more of the same do not help."
+    elif resource == "pods" and any(allocatable):
+        note = f"{note}: each node allows at most {max(allocatable):.0f}"
+        facts["remedy"] = (
+            "Add nodes, or allow more pods per node: use larger machines, raise the kubelet's maxPods, and on AWS "
+            "set ENABLE_PREFIX_DELEGATION in the VPC CNI."
+        )
+    elif any(allocatable) and filters.requested(pod, resource) > max(allocatable):
+        note = f"{note}, more than any node's allocatable capacity"
+        facts["remedy"] = (
+            f"Lower the request for {resource}, or add larger nodes: more nodes of the same size will not help."
+        )
     return note, facts, cited
 
 
-def _details(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[str, str], list[Citation]]:
+def _explain_reason(case: Case, pod: Object, reason: Reason) -> tuple[str, dict[str, str], list[Citation]]:
     if reason.cause is Cause.UNSCHEDULABLE_RESOURCES:
         resource = reason.detail.lower().removeprefix("insufficient ").strip() if "nsuff" in reason.detail else "pods"
-        return _lacking(case, pod, resource)
+        return _explain_shortage(case, pod, resource)
     if reason.cause is Cause.UNSCHEDULABLE_TAINT:
-        found = TAINT.search(reason.detail)
-        remedy = _opened(case, reason.taint) or tolerated(pod, reason.taint)
-        return "", {"taint": found["taint"] if found is not None else "", "remedy": remedy}, []
+        match = TAINT.search(reason.detail)
+        remedy = _advise_on_temporary_taint(case, reason.taint) or tolerated(pod, reason.taint)
+        return "", {"taint": match["taint"] if match is not None else "", "remedy": remedy}, []
     if reason.cause is Cause.UNSCHEDULABLE_AFFINITY:
-        constraint, cited = _constraint(pod, reason.detail, case.evidence.of(kinds.NODE))
+        constraint, cited = _identify_constraint(pod, reason.detail, case.evidence.of(kinds.NODE))
         key = unlabelled(case, pod) if constraint == "topologySpreadConstraints" else ""
-        words = f"; it must spread by the label {key}, which no node has" if key else ""
-        return words, {"constraint": constraint, "remedy": loosened(case, pod, constraint)}, cited
+        note = f"; it must spread by the label {key}, which no node has" if key else ""
+        return note, {"constraint": constraint, "remedy": loosened(case, pod, constraint)}, cited
     if reason.cause is Cause.UNSCHEDULABLE_VOLUME:
-        named = MISSING_CLAIM.search(reason.detail)
+        missing = MISSING_CLAIM.search(reason.detail)
         claims = claims_of(pod)
-        pending = [c for c in claims if _claim_phase(case, pod, c) not in ("Bound", "")]
-        claim = named["claim"] if named is not None else next(iter(pending or claims), "")
-        remedy = _helps(reason)
-        place = filters.tied_to(case, fields.namespace(pod), claim) if "node affinity" in reason.detail else ""
-        what, _, name = place.partition(" ")
-        if what == "zone":
-            remedy = f"Add a node in {place}, where its volume is, or restore its data into a new one elsewhere."
-        elif what and case.find(kinds.NODE, "", name) is not None:
-            remedy = f"See what keeps the pod from {place}: its volume is there, and cannot be used elsewhere."
-        elif what:
+        pending = [c for c in claims if _get_claim_phase(case, pod, c) not in ("Bound", "")]
+        claim = missing["claim"] if missing is not None else next(iter(pending or claims), "")
+        remedy = _advise_on_volume(reason)
+        location = filters.tied_to(case, fields.namespace(pod), claim) if "node affinity" in reason.detail else ""
+        scope, _, name = location.partition(" ")
+        if scope == "zone":
+            remedy = f"Add a node in {location}, where its volume is, or restore its data into a new volume elsewhere."
+        elif scope and case.find(kinds.NODE, "", name) is not None:
+            remedy = f"Check why the pod cannot run on {location}: its volume is local to that node."
+        elif scope:
             remedy = (
-                f"Bring {place} back, on which its volume is. Only if other replicas hold the same data, delete claim "
-                f"{claim} and the pod: they get a new volume."
+                f"Restore {location}, which holds the volume. Only if other replicas hold the same data, delete "
+                f"claim {claim} and the pod to get a new volume."
             )
         facts = {"claim": claim, "remedy": remedy}
-        if "node affinity" in reason.detail and _bound_first(case, pod):
+        if "node affinity" in reason.detail and _was_bound_immediately(case, pod):
             facts["remedy"] = Remedy(
-                explanation="Its volume was made before a node was chosen:",
-                action="make the StorageClass anew with volumeBindingMode: WaitForFirstConsumer, then "
-                f"claim {claim} and the pod. No pod has used that claim yet.",
+                explanation="The volume was provisioned before a node was chosen.",
+                action=(
+                    f"Recreate the StorageClass with volumeBindingMode: WaitForFirstConsumer, then claim {claim} and "
+                    "the pod. No pod has used that claim yet."
+                ),
             )
-            facts["avoid"] = "deleting a claim that a pod has used: its data may go with it"
-        where = f"claim {claim}{f', whose volume is at {place}' if place else ''}"
-        return (f" ({where})" if claim else ""), facts, []
+            facts["avoid"] = "deleting a claim that a pod has used: its data may be lost"
+        claim_note = f"claim {claim}{f', whose volume is tied to {location}' if location else ''}"
+        return (f" ({claim_note})" if claim else ""), facts, []
     return "", {}, []
 
 
-def _opened(case: Case, taint: str) -> str:
-    """What helps against a taint that somebody takes off again."""
-    remedy = next((said for key, said in _PASSING.items() if taint.startswith(key)), "")
-    if taint.startswith(_OF_CLOUDS) and not responsible(case, CLOUD):
-        return f"{remedy} No pod here is one: install that of your cloud, unless the cloud itself runs it."
+def _advise_on_temporary_taint(case: Case, taint: str) -> str:
+    """Return advice for a taint that a controller should remove, or "" for other taints."""
+    remedy = next((advice for key, advice in _TEMPORARY_TAINTS.items() if taint.startswith(key)), "")
+    if taint.startswith(_CLOUD_TAINT_PREFIX) and not responsible(case, CLOUD):
+        return f"{remedy} None is running in the cluster: install it unless your cloud provider hosts it."
     return remedy
 
 
-def _bound_first(case: Case, pod: Object) -> bool:
-    """Whether the pod, which never had a node, first waited for a claim that is bound without regard to pods.
+def _was_bound_immediately(case: Case, pod: Object) -> bool:
+    """Return True if the unscheduled pod earlier waited for a claim with volumeBindingMode Immediate.
 
     https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
     """
@@ -360,23 +383,23 @@ def _bound_first(case: Case, pod: Object) -> bool:
 _UNBOUND = "unbound immediate PersistentVolumeClaims"
 
 
-def _requested(pod: Object, resource: str) -> tuple[str, list[Citation]]:
-    asked = [
+def _find_largest_request(pod: Object, resource: str) -> tuple[str, list[Citation]]:
+    requests = [
         (fields.quantity(c, "resources", "requests", resource), n)
         for n, c in enumerate(fields.items(pod, "spec", "containers"))
     ]
-    known = [(amount, n) for amount, n in asked if amount is not None]
-    if not known:
+    amounts = [(amount, n) for amount, n in requests if amount is not None]
+    if not amounts:
         return "", []
-    _, n = max(known)
+    _, n = max(amounts)
     path = f"spec.containers[{n}].resources.requests"
-    written = fields.value(pod, "spec", "containers", n, "resources", "requests", resource)
+    raw_value = fields.value(pod, "spec", "containers", n, "resources", "requests", resource)
     plain = resource.isalnum()
-    return str(written)[:64], [citing.of_object(pod, f"{path}.{resource}" if plain else path)]
+    return str(raw_value)[:64], [citing.of_object(pod, f"{path}.{resource}" if plain else path)]
 
 
-def _constraint(pod: Object, detail: str, nodes: Sequence[Object]) -> tuple[str, list[Citation]]:
-    """Which field of the pod leaves no node."""
+def _identify_constraint(pod: Object, detail: str, nodes: Sequence[Object]) -> tuple[str, list[Citation]]:
+    """Return the name and citations of the pod constraint that excludes all nodes."""
     text = detail.lower()
     if "topology spread" in text:
         return "topologySpreadConstraints", [citing.of_object(pod, "spec.topologySpreadConstraints")]
@@ -388,84 +411,93 @@ def _constraint(pod: Object, detail: str, nodes: Sequence[Object]) -> tuple[str,
         return "podAffinity", [citing.of_object(pod, "spec.affinity")]
     selector = bool(fields.mapping(pod, "spec", "nodeSelector"))
     if selector and placement.required_terms(pod) and any(placement.selected(pod, n) for n in nodes):
-        selector = False  # some node has the selector's labels: the affinity is what leaves none
+        selector = False  # a node matches the selector, so the affinity is the cause
     if selector:
         return "nodeSelector", [citing.of_object(pod, "spec.nodeSelector")]
     return "nodeAffinity", [citing.of_object(pod, "spec.affinity")]
 
 
-def _claim_phase(case: Case, pod: Object, claim: str) -> str:
-    found = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim)
-    return fields.text(found, "status", "phase") if found is not None else "Missing"
+def _get_claim_phase(case: Case, pod: Object, claim: str) -> str:
+    obj = case.find(kinds.PERSISTENT_VOLUME_CLAIM, fields.namespace(pod), claim)
+    return fields.text(obj, "status", "phase") if obj is not None else "Missing"
 
 
-def _is_unopened(case: Case, pod: Object, reason: Reason) -> bool:
-    """Whether nodes that would do have long waited for their controller: the pod needs no others beside them."""
+def _is_startup_taint_overdue(case: Case, pod: Object, reason: Reason) -> bool:
+    """Return True if a controller is overdue in removing a startup taint that blocks the pod."""
     waiting = [n for n in case.evidence.of(kinds.NODE) if awaited(n) == reason.taint] or [pod]
-    made = [at for obj in waiting if (at := fields.created(obj)) is not None]
-    return goes_by_itself(reason.taint) and bool(made) and case.now - min(made) > _OPENED_IN
+    creation_times = [at for obj in waiting if (at := fields.created(obj)) is not None]
+    return (
+        goes_by_itself(reason.taint)
+        and bool(creation_times)
+        and case.now - min(creation_times) > _STARTUP_TAINT_TIMEOUT
+    )
 
 
-_OPENED_IN = timedelta(minutes=5)
+_STARTUP_TAINT_TIMEOUT = timedelta(minutes=5)
 
 
-def _points_to(case: Case, pod: Object, reason: Reason) -> list[str]:
-    return [*_of_reason(case, pod, reason), *dict.fromkeys(workload.ref for workload in _bringers(case))]
+def _list_dependencies(case: Case, pod: Object, reason: Reason) -> list[str]:
+    return [
+        *_list_reason_dependencies(case, pod, reason),
+        *dict.fromkeys(workload.ref for workload in _iter_capacity_controllers(case)),
+    ]
 
 
-def _bringers(case: Case) -> Iterator[Workload]:
-    """Who would bring room for it, if it worked: who opens new nodes to pods, and who adds nodes."""
+def _iter_capacity_controllers(case: Case) -> Iterator[Workload]:
+    """Yield the controllers that provide capacity: those that remove startup taints, and node autoscalers."""
     for node in case.evidence.of(kinds.NODE):
         yield from opener(case, node)
     yield from responsible(case, AUTOSCALER)
 
 
-def _of_reason(case: Case, pod: Object, reason: Reason) -> list[str]:
+def _list_reason_dependencies(case: Case, pod: Object, reason: Reason) -> list[str]:
     if reason.cause is Cause.UNSCHEDULABLE_VOLUME:
         return [f"PersistentVolumeClaim/{fields.namespace(pod)}/{c}" for c in claims_of(pod)]
     if reason.cause is Cause.UNSCHEDULABLE_RESOURCES and "/" in reason.detail:
-        return [w.ref for w in responsible(case, reason.detail.split()[-1])]  # who tells the kubelet of its devices
-    if reason.cause is Cause.UNSCHEDULABLE_TAINT and f"{{{_OF_THE_NODE}" in reason.detail:
-        return [f"Node/{fields.name(n)}" for n in case.evidence.of(kinds.NODE) if _troubled(n, reason.taint)]
+        return [w.ref for w in responsible(case, reason.detail.split()[-1])]  # the device plugin
+    if reason.cause is Cause.UNSCHEDULABLE_TAINT and f"{{{_NODE_TAINT_PREFIX}" in reason.detail:
+        return [
+            f"Node/{fields.name(n)}" for n in case.evidence.of(kinds.NODE) if _is_tainted_or_unready(n, reason.taint)
+        ]
     return []
 
 
-def _troubled(node: Object, taint: str) -> bool:
-    """Whether the node controller has a reason for the taint: the node is not ready, or under pressure."""
+def _is_tainted_or_unready(node: Object, taint: str) -> bool:
+    """Return True if the node has the taint or is not ready."""
     keys = [fields.text(t, "key") for t in fields.items(node, "spec", "taints")]
     return taint in keys or fields.condition(node, "Ready").get("status") != "True"
 
 
-def _has_room(case: Case, pod: Object) -> bool:
-    """Whether a cordoned node would do for the pod, as it is now."""
-    return any(not any(filters.lacking(case, pod, n)) for n in _closed(case, pod))
+def _fits_cordoned_node(case: Case, pod: Object) -> bool:
+    """Return True if an eligible cordoned node has enough free capacity for the pod."""
+    return any(not any(filters.lacking(case, pod, n)) for n in _find_cordoned_nodes(case, pod))
 
 
-def _closed(case: Case, pod: Object) -> list[Object]:
-    """Cordoned nodes that are ready and would do but for that; of the control plane only if there are no others."""
+def _find_cordoned_nodes(case: Case, pod: Object) -> list[Object]:
+    """Return ready, cordoned nodes that the pod could use. Include control plane nodes only as a last resort."""
     nodes = case.evidence.of(kinds.NODE)
-    cordoned = [n for n in _accepted(case, pod) if fields.flag(n, "spec", "unschedulable")]
-    cordoned = [n for n in cordoned if not _kept_free(n, nodes)] or cordoned
+    cordoned = [n for n in _find_eligible_nodes(case, pod) if fields.flag(n, "spec", "unschedulable")]
+    cordoned = [n for n in cordoned if not _is_dedicated_control_plane(n, nodes)] or cordoned
     return [n for n in cordoned if fields.condition(n, "Ready").get("status") == "True"]
 
 
-def _cordoned(
+def _report_cordoned_node(
     case: Case, workload: Workload, waiting: list[Object], confidence: int, evidence: list[Citation]
 ) -> Iterator[Finding]:
-    """The node to be uncordoned is the object: only a node that is ready, cordoned, and alone in that."""
-    ready = _closed(case, waiting[0])
+    """Yield a finding about the node to uncordon. Confidence is lower unless exactly one ready node qualifies."""
+    ready = _find_cordoned_nodes(case, waiting[0])
     objects = [target_of(n) for n in ready]
-    names, are = ", ".join(o.name for o in objects) or "a node", "are" if len(objects) > 1 else "is"
-    found = of_workload(
+    names, verb = ", ".join(o.name for o in objects) or "a node", "are" if len(objects) > 1 else "is"
+    finding = of_workload(
         Cause.NODE_CORDONED,
         workload,
         waiting,
         confidence=confidence if len(objects) == 1 else confidence - 5,
-        summary=f"pod {fields.name(waiting[0])} finds no node: {names} would do, but {are} cordoned",
+        summary=f"pod {fields.name(waiting[0])} is unschedulable: {names} could run it, but {verb} cordoned",
         evidence=[*evidence, *(citing.of_object(n, "spec.unschedulable") for n in ready[:3])],
         about=[str(o) for o in objects[:1]],
         depends_on=[str(o) for o in objects],
     )
     if objects:
-        found = replace(found, object=objects[0], facts={"node": objects[0].name, "dependent": workload.short})
-    yield found
+        finding = replace(finding, object=objects[0], facts={"node": objects[0].name, "dependent": workload.short})
+    yield finding

@@ -1,7 +1,7 @@
-"""Pods that no scheduler looks at: no node, and not a word about why.
+"""Pending pods that no scheduler has processed.
 
-A working scheduler answers for each pod within seconds, with a binding or with a condition and an event. Silence
-means that it does not run, or that the pod asks for a scheduler that does not exist.
+A working scheduler binds a pod, or sets a condition and emits an event, within seconds. If neither happens, the
+scheduler is down or the pod names one that does not exist.
 """
 
 from __future__ import annotations
@@ -26,57 +26,59 @@ QUESTION = Question(
     needs=Needs(events=True),
 )
 
-_SILENCE = timedelta(seconds=30)
-_DEFAULT = "default-scheduler"
+_SCHEDULING_TIMEOUT = timedelta(seconds=30)
+_DEFAULT_SCHEDULER = "default-scheduler"
 
 
 def analyse(case: Case) -> Iterator[Finding]:
-    """One finding for each scheduler that is silent about pods, and those of gates."""
+    """Yield a finding for each scheduler that ignores its pods, and for each workload with gated pods."""
     yield from gated(case)
-    waiting = ((workload, pod) for workload, pod in case.sick if _ignored(case, pod))
-    by_scheduler = grouped(waiting, lambda pair: fields.text(pair[1], "spec", "schedulerName") or _DEFAULT)
+    waiting = ((workload, pod) for workload, pod in case.sick if _is_ignored(case, pod))
+    by_scheduler = grouped(waiting, lambda pair: fields.text(pair[1], "spec", "schedulerName") or _DEFAULT_SCHEDULER)
     for scheduler, ignored in by_scheduler.items():
-        yield _finding(case, scheduler, ignored)
+        yield _build_finding(case, scheduler, ignored)
 
 
-def _ignored(case: Case, pod: Object) -> bool:
+def _is_ignored(case: Case, pod: Object) -> bool:
     if pods.phase(pod) != "Pending" or fields.text(pod, "spec", "nodeName") or pods.terminating(pod):
         return False
     if fields.condition(pod, "PodScheduled") or fields.items(pod, "spec", "schedulingGates"):
         return False
     created = fields.created(pod)
-    return created is not None and case.now - created >= _SILENCE and not case.events(pod, "FailedScheduling")
-
-
-def _finding(case: Case, scheduler: str, ignored: list[tuple[Workload, Object]]) -> Finding:
-    found = [pod for _, pod in ignored]
-    since = min(at for p in found if (at := fields.created(p)) is not None)
-    busy = _bound_after(case, since) if scheduler == _DEFAULT else None
-    object_, facts = _object(case, scheduler)
-    names = ", ".join(fields.name(p) for p in found[:3])
-    evidence = [citing.of_object(p, "status.phase") for p in found[:3]]
-    evidence += [citing.of_object(p, "metadata.creationTimestamp") for p in found[:2]]
-    lease = case.find(kinds.LEASE, "kube-system", "kube-scheduler")
-    if lease is not None and scheduler == _DEFAULT:
-        evidence.append(citing.of_object(lease, "spec.renewTime"))
-    waited = int((case.now - since).total_seconds())
-    said = f"{scheduler} says nothing about {names}: no node, no reason, for {waited} s"
-    if busy is not None:
-        said += "; but it has bound other pods since"
-        evidence.append(citing.of_event(busy))
-    return Finding(
-        cause=Cause.SCHEDULER_DOWN,
-        object=object_,
-        confidence=(86 if scheduler == _DEFAULT else 80) - (40 if busy is not None else 0),
-        summary=said,
-        evidence=tuple(evidence),
-        facts=facts | {"reason": f"no word about pod {fields.name(found[0])}"},
-        about=frozenset({*(reference(p) for p in found), *(w.ref for w, _ in ignored)}),
+    return (
+        created is not None and case.now - created >= _SCHEDULING_TIMEOUT and not case.events(pod, "FailedScheduling")
     )
 
 
-def _bound_after(case: Case, since: datetime) -> Object | None:
-    """A pod that was bound clearly later: then the scheduler works."""
+def _build_finding(case: Case, scheduler: str, ignored: list[tuple[Workload, Object]]) -> Finding:
+    pending = [pod for _, pod in ignored]
+    since = min(at for p in pending if (at := fields.created(p)) is not None)
+    later_binding = _find_later_binding(case, since) if scheduler == _DEFAULT_SCHEDULER else None
+    object_, facts = _find_scheduler_node(case, scheduler)
+    names = ", ".join(fields.name(p) for p in pending[:3])
+    evidence = [citing.of_object(p, "status.phase") for p in pending[:3]]
+    evidence += [citing.of_object(p, "metadata.creationTimestamp") for p in pending[:2]]
+    lease = case.find(kinds.LEASE, "kube-system", "kube-scheduler")
+    if lease is not None and scheduler == _DEFAULT_SCHEDULER:
+        evidence.append(citing.of_object(lease, "spec.renewTime"))
+    waited = int((case.now - since).total_seconds())
+    summary = f"{scheduler} has not processed {names}: no node assigned and no reason reported for {waited} s"
+    if later_binding is not None:
+        summary += "; but it has bound other pods since"
+        evidence.append(citing.of_event(later_binding))
+    return Finding(
+        cause=Cause.SCHEDULER_DOWN,
+        object=object_,
+        confidence=(86 if scheduler == _DEFAULT_SCHEDULER else 80) - (40 if later_binding is not None else 0),
+        summary=summary,
+        evidence=tuple(evidence),
+        facts=facts | {"reason": f"no scheduling attempt for pod {fields.name(pending[0])}"},
+        about=frozenset({*(reference(p) for p in pending), *(w.ref for w, _ in ignored)}),
+    )
+
+
+def _find_later_binding(case: Case, since: datetime) -> Object | None:
+    """Return a Scheduled event from well after ``since``, which shows that the scheduler works, or None."""
     for event in case.evidence.of(kinds.EVENT):
         at = fields.moment(event, "lastTimestamp") or fields.moment(event, "eventTime")
         if fields.text(event, "reason") == "Scheduled" and at is not None and at > since + timedelta(seconds=15):
@@ -84,9 +86,9 @@ def _bound_after(case: Case, since: datetime) -> Object | None:
     return None
 
 
-def _object(case: Case, scheduler: str) -> tuple[TargetRef | None, dict[str, str]]:
-    """The node on which the scheduler runs: as its lease or its pod says, else the only control-plane node."""
-    if scheduler != _DEFAULT:
+def _find_scheduler_node(case: Case, scheduler: str) -> tuple[TargetRef | None, dict[str, str]]:
+    """Return the reference and facts of the scheduler's node, from its lease, its pod or the control plane role."""
+    if scheduler != _DEFAULT_SCHEDULER:
         return None, {}
     lease = case.find(kinds.LEASE, "kube-system", "kube-scheduler")
     holder = fields.text(lease, "spec", "holderIdentity").rpartition("_")[0] if lease is not None else ""
