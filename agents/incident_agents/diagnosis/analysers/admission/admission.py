@@ -40,9 +40,6 @@ QUESTION = Question(
 _ACCOUNT_NOT_FOUND = re.compile(r'service ?account "?(?P<name>[a-z0-9][-a-z0-9./]{0,252})"? not found', re.IGNORECASE)
 _POD_SECURITY = re.compile(r'violates PodSecurity "(?P<policy>[^"]{1,100})": (?P<what>[^\n]*)')
 _WEBHOOK = re.compile(r'(?:admission webhook|failed calling webhook) "(?P<name>[^"]{1,253})"(?P<what>[^\n]*)')
-_SILENT = re.compile(
-    r"failed calling webhook.*https?://(?P<service>[a-z0-9-]{1,63})\.(?P<place>[a-z0-9-]{1,63})\.svc\b"
-)
 _POLICY = re.compile(r"ValidatingAdmissionPolicy '(?P<name>[^']{1,253})'(?P<what>[^\n]*)")
 _LIMIT_RANGE = re.compile(r"(?:maximum|minimum) [a-z./-]+ usage per (?:Container|Pod|PersistentVolumeClaim) is [^\n]*")
 _TERMINATING = re.compile(r"because it is being terminated|namespace [^\n]{1,260} is being terminated")
