@@ -233,3 +233,13 @@ def test_a_network_plugin_waits_for_whom_its_agents_ask() -> None:
     )
     top = made.diagnose().hypotheses[0]
     assert (top.cause, str(top.object)) == (Cause.MEMORY_LIMIT_TOO_LOW, "Deployment/shop/typha")
+
+
+def test_the_component_fact_is_the_name_of_the_failing_pod() -> None:
+    made = shop()
+    made.add("etcd", container("etcd"), 2379, on="node-b")
+    etcd = made.pods["etcd"]
+    etcd["metadata"] |= {"namespace": "kube-system", "labels": {"component": "etcd"}}
+    etcd["status"]["containerStatuses"] = [crash_looping("etcd")]
+    finding = next(h for h in made.diagnose().hypotheses if h.cause is Cause.CONTROL_PLANE_DOWN)
+    assert finding.facts["component"] == etcd["metadata"]["name"]
