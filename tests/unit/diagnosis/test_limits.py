@@ -161,7 +161,7 @@ class TestEvictions:
         top = made.diagnose().hypotheses[0]
         assert top.object is not None
         assert (top.cause, top.object.name, top.facts["condition"]) == (Cause.NODE_PRESSURE, "node-a", condition)
-        assert f"{resource} of container orders in Deployment/orders to what it uses (9Gi)" in top.facts["remedy"]
+        assert f"{resource} request of container orders in Deployment/orders to its usage (9Gi)" in top.facts["remedy"]
 
     def test_the_container_that_an_older_kubelet_names_is_told(self) -> None:
         made = shop()

@@ -53,7 +53,7 @@ def test_why_a_container_cannot_be_made_stands_in_an_event() -> None:
 
 def test_an_advice_is_kept_where_nobody_knows_whose_pod_it_is() -> None:
     described = f"Events:\n  Warning  Failed  12s (x8 over 2m)  kubelet  Error: {ROOT}\n"
-    assert "pod template of the program to the UID of user node" in found(described).facts["remedy"]
+    assert "pod template of the application to the UID of user node" in found(described).facts["remedy"]
 
 
 def test_an_image_that_is_not_pulled_is_told_by_events_alone() -> None:
