@@ -140,6 +140,11 @@ class Settings:
     ``{namespace}``, ``{name}``, ``{kind}``, ``{target}``, ``{alert}`` and ``{runbook}`` are filled in from the
     Incident.
     """
+    console_url: str | None = field(default=None, kw_only=True)
+    """CONSOLE_URL: The web console's external URL, such as ``https://incidents.example.com``.
+
+    If it is set on the coordinator, notifications link to the Incident's page.
+    """
     alertmanager_url: str | None = field(default=None, kw_only=True, repr=False)
     """ALERTMANAGER_URL: The Alertmanager from which the coordinator reads silences. Without it, silences do not pause
     paging."""
@@ -211,12 +216,24 @@ class Settings:
             keep_days=_parse_limit("KEEP_DAYS", text("KEEP_DAYS") or "30"),
             keep_count=_parse_limit("KEEP_COUNT", text("KEEP_COUNT") or "2000"),
             notify_format=notify,
-            notify_links=_parse_pairs("NOTIFY_LINKS", text("NOTIFY_LINKS"), "Dashboard=https://grafana.example/d/1"),
+            notify_links=_build_console_link(text("CONSOLE_URL"))
+            | _parse_pairs("NOTIFY_LINKS", text("NOTIFY_LINKS"), "Dashboard=https://grafana.example/d/1"),
             health_bind=Address.parse(text("HEALTH_BIND") or "0.0.0.0:8081", "HEALTH_BIND"),
             log_level=LogLevel(level.lower()),
             workers=int(workers),
             identity=text("IDENTITY") or socket.gethostname(),
         )
+
+
+def _build_console_link(url: str | None) -> dict[str, str]:
+    """Return the notification link to the Incident page, if there is a console. Raises ``ConfigurationError``."""
+    if url is None:
+        return {}
+    if not re.fullmatch(r"https?://[\w.:\[\]-]+/?", url):
+        raise ConfigurationError(
+            f"{PREFIX}CONSOLE_URL must be a URL without a path or credentials, such as https://incidents.example.com"
+        )
+    return {"Console": f"{url.rstrip('/')}/incidents/{{namespace}}/{{name}}"}
 
 
 def _parse_actions(listed: str) -> frozenset[ActionName]:

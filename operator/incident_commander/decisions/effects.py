@@ -1,8 +1,14 @@
-"""What claiming or releasing an Incident does in each phase."""
+"""The consequences of a claim, a release or an undo."""
 
 from __future__ import annotations
 
-from incident_commander.api.incident import Incident, Phase, StepOutcome
+from collections.abc import Iterator
+
+from incident_commander.api.incident import Attempt, CheckResult, Incident, Phase, StepOutcome
+from incident_commander.api.plan import Verb
+from incident_commander.history.reports.verdicts import measured
+from incident_commander.history.words.differences import changes
+from incident_commander.history.words.plans import restarts
 
 
 def describe_claim_effect(incident: Incident) -> str:
@@ -35,3 +41,15 @@ def describe_release_effect(incident: Incident) -> str:
         case Phase.PENDING | Phase.DIAGNOSING:
             return "The operator continues the diagnosis and acts as the policy allows."
     return "The operator requests a new plan and acts as the policy allows."
+
+
+def warn_about_fault(incident: Incident, attempt: Attempt) -> Iterator[str]:
+    """Yield a warning if an undo reintroduces the diagnosed fault. Restarts and failed fixes need none."""
+    status = incident.status
+    patched = [step for step in attempt.steps if step.verb is Verb.PATCH and step.undo_possible]
+    diff = [change for step in patched for change in changes(step.operations, step.pre_image)]
+    if not status.hypotheses or restarts(diff) or measured(incident, attempt) is CheckResult.FAIL:
+        return
+    cause = status.plan.cause if status.plan is not None and status.plan.digest == attempt.plan_digest else None
+    hypothesis = next((candidate for candidate in status.hypotheses if candidate.cause is cause), status.hypotheses[0])
+    yield f"this reintroduces the original fault: {hypothesis.summary} ({hypothesis.cause}, {hypothesis.confidence}%)"

@@ -50,6 +50,8 @@ class Record(Pattern):
     minutes_unmeasured: bool | None = None
     """True if ``minutes`` is only how long the alert fired or the Incident was open."""
     money: ShortText = ""
+    money_low: ShortText = ""
+    money_high: ShortText = ""
     currency: ShortText = ""
     by_hand: ByHand | None = None
     """The team's estimate of manual recovery time."""
@@ -86,6 +88,8 @@ def record_of(
         minutes=impact.minutes.value if impact.minutes is not None else "",
         minutes_unmeasured=(impact.minutes is not None and not impact.minutes.is_measured) or None,
         money=money.value if money is not None else "",
+        money_low=money.low if money is not None else "",
+        money_high=money.high if money is not None else "",
         currency=money.unit if money is not None else "",
         by_hand=impact.by_hand,
     )

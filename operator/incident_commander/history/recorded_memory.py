@@ -3,18 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from types import MappingProxyType
 
+from pydantic import ValidationError
+
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident
+from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.pattern import Pattern
 from incident_commander.errors import Forbidden, StoreError
 from incident_commander.evidence.texts import near
 from incident_commander.history.audience import may_recall
 from incident_commander.history.imported import Imported
 from incident_commander.history.meaning import ordered
-from incident_commander.history.memory import similar
+from incident_commander.history.memory import pattern_of, question_of, similar
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.ports import Cluster, PatternStore, Recalled, Similar
+from incident_commander.ports.cluster import pages
 
 _MAX_STORE_RESULTS = 10
 """Results used from a local store, which may hold 100,000 patterns."""
@@ -69,3 +76,36 @@ class RecordedMemory:
 
 def _get_sort_key(match: Similar) -> tuple[float, datetime]:
     return round(match.share, 2), match.pattern.began
+
+
+async def search_similar_incidents(
+    cluster: Cluster,
+    incident: Incident,
+    now: Callable[[], datetime],
+    operator_namespace: str,
+    store: PatternStore | None = None,
+) -> Recalled:
+    """Search the records, if the user may read them, and the namespace's recent Incidents. Raises ``ClusterError``."""
+    query = question_of(incident)
+    if query is None:
+        return Recalled([])
+    recent = await _list_recent_patterns(cluster, incident.metadata.namespace)
+    explanation = incident.status.explanation
+    scores = {score.uid: score.percent for score in explanation.likenesses} if explanation is not None else {}
+    try:
+        return await RecordedMemory(cluster, now, operator_namespace, store, recent, scores).similar(query)
+    except Forbidden:
+        role = f"Role incident-commander-records-reader in namespace {operator_namespace}"
+        gap = f"only recent Incidents of this namespace were searched; {role} gives access to a year of records"
+        return Recalled(similar(query, recent), [gap])
+
+
+async def _list_recent_patterns(cluster: Cluster, namespace: str | None) -> list[Pattern]:
+    patterns = []
+    async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
+        for stored in page:
+            with suppress(ValidationError):
+                incident = Incident.model_validate(stored)
+                if incident.status.outcome is not None and (pattern := pattern_of(incident)) is not None:
+                    patterns.append(pattern)
+    return patterns

@@ -50,6 +50,8 @@ class Spent(BaseModel):
     tokens: int
     told: bool = False
     """Whether reaching the cap has been reported."""
+    cap: Decimal | None = None
+    """The cap in US dollars at the last request. For display only."""
 
 
 Account = Mapping[Period, Spent]

@@ -108,8 +108,14 @@ class Ledger:
         return {_CLUSTER: self._limits} | ({namespace: limits} if limits is not None else {})
 
     def _add_usage(self, accounts: Accounts, namespace: str, change: Amount, at: datetime) -> Accounts:
-        owners = self._get_limits(namespace)
-        return {**accounts, **{owner: counted(accounts.get(owner, {}), change, at) for owner in owners}}
+        updated = dict(accounts)
+        for owner, limits in self._get_limits(namespace).items():
+            caps = {period: cap.dollars for period, cap in limits.caps.items() if cap.dollars.is_finite()}
+            account = counted(accounts.get(owner, {}), change, at)
+            updated[owner] = {
+                period: usage.model_copy(update={"cap": caps.get(period)}) for period, usage in account.items()
+            }
+        return updated
 
     async def _update(self, change: Callable[[Accounts], Accounts]) -> None:
         for attempt in range(1, _MAX_ATTEMPTS + 1):
@@ -168,3 +174,12 @@ def _parse_accounts(stored: Object) -> Accounts:
             f"ConfigMap {NAME} cannot be read, so model requests are blocked; delete it to reset usage"
         ) from error
     return accounts
+
+
+async def read_cluster_spending(cluster: Cluster, namespace: str, now: datetime) -> Account:
+    """Return the cluster's spending in the current periods. Raises ``ClusterError`` or ``NotAnswered``."""
+    try:
+        stored = await cluster.get(CONFIG_MAP, namespace, NAME)
+    except NotFound:
+        return {}
+    return lasting(_parse_accounts(stored).get(_CLUSTER, {}), now)

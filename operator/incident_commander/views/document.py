@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+from math import isfinite
 from typing import Annotated, Literal
 
 from pydantic import Field
 
 from incident_commander.api.meta import Timestamp
 from incident_commander.api.outcomes import Tone
+from incident_commander.history.reports.document import Bars, Block, Diff, Document, Items, Plot, Prose, Table
 from incident_commander.views.base import View
 from incident_commander.views.plan import DiffLine
 
@@ -126,3 +128,49 @@ class DocumentView(View):
     figures: list[FigureView]
     sections: list[SectionView]
     footer: str
+
+
+def build_document_view(document: Document) -> DocumentView:
+    """Convert a report that is already redacted."""
+    return DocumentView(
+        title=document.title,
+        verdict=document.verdict,
+        tone=document.tone,
+        summary=[FigureView(label=label, value=text) for label, text in document.summary],
+        figures=[FigureView(value=item.value, label=item.meaning, basis=item.basis) for item in document.figures],
+        sections=[
+            SectionView(title=section.title, blocks=[_build_block(block) for block in section.blocks])
+            for section in document.sections
+        ],
+        footer=document.footer,
+    )
+
+
+def build_plot_block(plot: Plot) -> PlotBlock:
+    """Align a plot's series on the union of their timestamps."""
+    timestamps = sorted({at for _, series in plot.series for at, _ in series.points})
+    aligned = []
+    for label, series in plot.series:
+        samples = {at: value for at, value in series.points if isfinite(value)}
+        aligned.append(PlotSeries(label=label, values=[samples.get(at) for at in timestamps]))
+    markers = [PlotMarker(at=marker.at, label=marker.name, tone=marker.tone) for marker in plot.markers]
+    return PlotBlock(title=plot.title, unit=plot.unit, timestamps=timestamps, series=aligned, markers=markers)
+
+
+def _build_block(block: Block) -> BlockView:
+    match block:
+        case Prose():
+            return ProseBlock(text=block.text)
+        case Items():
+            items = [ListItem(text=line.text, code=line.said) for line in block.lines]
+            return ListBlock(items=items, is_checklist=block.to_do)
+        case Table():
+            return TableBlock(
+                columns=list(block.heads), rows=[list(row) for row in block.rows], is_numeric=block.numbers
+            )
+        case Diff():
+            return DiffBlock(title=block.title, lines=[DiffLine(mark=mark, text=text) for mark, text in block.lines])
+        case Bars():
+            return BarsBlock(title=block.title, bars=[Bar(label=label, value=value) for label, value in block.bars])
+        case Plot():
+            return build_plot_block(block)

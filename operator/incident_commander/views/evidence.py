@@ -2,10 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
+from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Timestamp
-from incident_commander.api.statement import Citation
+from incident_commander.api.statement import Citation, CitationKind
+from incident_commander.evidence.edited import Edited
+from incident_commander.history.audience import redact_for_audience, select_related_edits
+from incident_commander.history.reports.curves import curves
+from incident_commander.history.reports.incident import markers
+from incident_commander.history.reports.surroundings import Surroundings
+from incident_commander.history.words.citations import where
+from incident_commander.history.words.seen_before import successes, trial_in_words
+from incident_commander.ports import Recalled, Similar
 from incident_commander.views.base import View
-from incident_commander.views.document import PlotBlock
+from incident_commander.views.document import PlotBlock, build_plot_block
+
+_MAX_ITEMS = 20
 
 
 class LogLine(View):
@@ -67,3 +80,65 @@ class SimilarList(View):
     summary: str
     items: list[SimilarIncident]
     gaps: list[str]
+
+
+def build_evidence(incident: Incident, context: Surroundings) -> EvidenceView:
+    """Build the redacted view of the cited facts and the metrics in ``context``."""
+    status = incident.status
+    statements = (*status.hypotheses, status.assessment, status.forecast)
+    citations = dict.fromkeys(citation for statement in statements if statement for citation in statement.evidence)
+    view = EvidenceView(
+        plots=[build_plot_block(plot) for plot in curves(context, markers(incident, context))],
+        logs=[LogLine(source=where(line), text=line.value) for line in citations if line.kind is CitationKind.LOG],
+        citations=[citation for citation in citations if citation.kind is not CitationKind.LOG],
+        gaps=[*status.gaps, *context.gaps],
+    )
+    return redact_for_audience(view, incident)
+
+
+def build_changes(incident: Incident, edits: Sequence[Edited], gaps: Sequence[str]) -> ChangeList:
+    """Build the redacted list of changes. If there are too many, related ones are preferred."""
+    related = {edit.ref for edit in select_related_edits(edits, incident)}
+    selected = sorted(edits, key=lambda edit: edit.ref not in related)[:_MAX_ITEMS]
+    items = [
+        ChangeView(
+            at=edit.version.at,
+            object=edit.ref,
+            description=edit.said if edit.version.confirmed else f"{edit.said} (recorded by only one journal)",
+            differences=_list_differences(edit),
+            is_related=edit.ref in related,
+        )
+        for edit in sorted(selected, key=lambda edit: edit.version.at, reverse=True)
+    ]
+    return redact_for_audience(ChangeList(items=items, gaps=[*gaps, *_note_omitted(edits, "changes")]), incident)
+
+
+def build_similar(incident: Incident, results: Recalled) -> SimilarList:
+    """Build the redacted list of similar Incidents."""
+    view = SimilarList(
+        summary=successes(results.similar) or "",
+        items=[_build_match(match) for match in results.similar[:_MAX_ITEMS]],
+        gaps=[*results.gaps, *_note_omitted(results.similar, "matches")],
+    )
+    return redact_for_audience(view, incident)
+
+
+def _list_differences(edit: Edited) -> list[str]:
+    if explanation := edit.unseen():
+        return [explanation]
+    return [*map(str, edit.differences[:_MAX_ITEMS]), *_note_omitted(edit.differences, "fields")]
+
+
+def _note_omitted(items: Sequence[object], noun: str) -> list[str]:
+    return [f"showing {_MAX_ITEMS} of {len(items)} {noun}"] if len(items) > _MAX_ITEMS else []
+
+
+def _build_match(match: Similar) -> SimilarIncident:
+    past = match.pattern
+    return SimilarIncident(
+        **past.model_dump(include={"namespace", "name", "title", "source", "target", "cause", "outcome"}),
+        started_at=past.began,
+        similarity_percent=round(match.share * 100),
+        in_common=list(match.common),
+        fixes=[trial_in_words(trial) for trial in past.tried],
+    )

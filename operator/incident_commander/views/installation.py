@@ -2,12 +2,20 @@
 
 from __future__ import annotations
 
+from datetime import datetime, timedelta
 from typing import Literal
 
+from incident_commander.api.agent import Agent
 from incident_commander.api.meta import Condition, Timestamp
 from incident_commander.api.outcomes import Tone
 from incident_commander.api.policy import RemediationPolicySpec
+from incident_commander.consensus.envelope import key_counts
+from incident_commander.evidence import fields
+from incident_commander.ports import Object
 from incident_commander.views.base import View
+
+AgentHealth = Literal["Ready", "Unavailable", "Quarantined", "Unknown"]
+DependencyHealth = Literal["Healthy", "Degraded", "Failing", "Idle"]
 
 
 class AgentView(View):
@@ -15,7 +23,7 @@ class AgentView(View):
 
     name: str
     role: str
-    state: Literal["Ready", "Unavailable", "Quarantined", "Unknown"]
+    state: AgentHealth
     tone: Tone
     message: str
     heartbeat_at: Timestamp | None
@@ -73,7 +81,7 @@ class DependencyView(View):
     """The requests to a notification destination or audit sink in the last hour."""
 
     name: str
-    state: Literal["Healthy", "Degraded", "Failing", "Idle"]
+    state: DependencyHealth
     tone: Tone
     succeeded: int
     failed: int
@@ -106,3 +114,34 @@ class InstallationStatus(View):
     models: list[ModelUsage]
     budgets: list[BudgetView]
     gaps: list[str]
+
+
+def build_agent_view(agent: Agent, lease: Object | None, now: datetime) -> AgentView:
+    """Build an agent's view. ``lease`` is empty if the agent has none, and None if Leases cannot be read."""
+    state, tone, message = _classify_agent(agent, lease, now)
+    return AgentView(
+        name=agent.metadata.name,
+        role=agent.spec.role,
+        state=state,
+        tone=tone,
+        message=message,
+        heartbeat_at=fields.moment(lease, "spec", "renewTime"),
+        quarantined_since=agent.status.quarantine.since if agent.status.quarantine else None,
+        suspicion=agent.status.suspicion,
+        key_expires_at=max(key.not_after for key in agent.spec.public_keys),
+    )
+
+
+def _classify_agent(agent: Agent, lease: Object | None, now: datetime) -> tuple[AgentHealth, Tone, str]:
+    if agent.status.quarantine is not None:
+        # The quarantine's message and proof describe an Incident that the caller may have no access to.
+        return "Quarantined", Tone.BAD, f"Its votes are ignored ({agent.status.quarantine.offence})"
+    if not any(key_counts(key, now) for key in agent.spec.public_keys):
+        return "Unavailable", Tone.BAD, "It has no valid signing key; rotate its key"
+    if lease is None:
+        return "Unknown", Tone.PLAIN, "Its heartbeat cannot be read"
+    spec, renewed_at = fields.mapping(lease, "spec"), fields.moment(lease, "spec", "renewTime")
+    lifetime = timedelta(seconds=spec.get("leaseDurationSeconds") or 0)
+    if renewed_at is None or not spec.get("holderIdentity") or renewed_at + lifetime < now:
+        return "Unavailable", Tone.BAD, "It has no recent heartbeat; check its pod"
+    return "Ready", Tone.GOOD, ""

@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from collections.abc import Iterator
 
-from incident_commander.api.outcomes import Tone
+from incident_commander.api.explanation import Explanation
+from incident_commander.api.incident import Incident, Member
+from incident_commander.api.role import Role
 from incident_commander.api.statement import Citation, Decision
+from incident_commander.api.stored_text import strip_rejected_plans
+from incident_commander.history.audience import redact_for_audience
+from incident_commander.llm.models import Result
 from incident_commander.views.base import View
-
-Stage = Literal["alert", "hypothesis", "plan", "vote", "approval", "guard", "execution", "verification", "result"]
+from incident_commander.views.decision_tree import DecisionNode, build_decision_tree
+from incident_commander.views.sources import SourcedSentence, list_sources
+from incident_commander.views.votes import list_members
 
 
 class AgentReasoning(View):
@@ -24,28 +30,6 @@ class AgentReasoning(View):
     vote_reason: str
     vote_message: str
     quarantined: bool
-
-
-class DecisionNode(View):
-    """A node of the decision tree. Parents precede their children."""
-
-    id: str
-    parent: str | None
-    stage: Stage
-    label: str
-    detail: str
-    tone: Tone
-    chosen: bool
-    """False for rejected hypotheses, rejected plans and earlier rounds."""
-
-
-class SourcedSentence(View):
-    """A sentence and its author."""
-
-    origin: Literal["rules", "user", "model"]
-    text: str
-    author: str
-    evidence: list[Citation]
 
 
 class ModelCall(View):
@@ -71,3 +55,63 @@ class ReasoningView(View):
     model_calls: list[ModelCall]
     model_cost_usd: str | None
     """Null if no language model was called."""
+
+
+def build_reasoning(incident: Incident) -> ReasoningView:
+    """Build the redacted view of the reasoning behind an Incident's result."""
+    explanation = incident.status.explanation
+    view = ReasoningView(
+        agents=[_build_agent_reasoning(incident, member) for member in list_members(incident)],
+        tree=build_decision_tree(incident),
+        sources=list_sources(incident, explanation, strip_rejected_plans(incident.status.message)),
+        model_calls=list(_iter_model_calls(explanation)) if explanation else [],
+        model_cost_usd=explanation.cost if explanation else None,
+    )
+    return redact_for_audience(view, incident)
+
+
+def _build_agent_reasoning(incident: Incident, member: Member) -> AgentReasoning:
+    vote = next((vote for vote in incident.status.consensus.votes if vote.agent == member.agent), None)
+    statement, evidence = _get_statement(incident, member.role)
+    return AgentReasoning(
+        agent=member.agent,
+        role=member.role,
+        statement=statement,
+        confidence=incident.status.confidence if member.role == Role.DIAGNOSIS else None,
+        evidence=evidence,
+        decision=vote.decision if vote else None,
+        vote_reason=vote.reason if vote else "",
+        vote_message=vote.message if vote else "",
+        quarantined=member.quarantined,
+    )
+
+
+def _get_statement(incident: Incident, role: str) -> tuple[str, list[Citation]]:
+    """Return the role's accepted statement and its evidence. The verification agent only votes."""
+    status = incident.status
+    match role:
+        case Role.DETECTION if status.assessment:
+            return status.assessment.message, status.assessment.evidence
+        case Role.DIAGNOSIS if status.hypotheses:
+            return status.hypotheses[0].summary, status.hypotheses[0].evidence
+        case Role.PREDICTION if status.forecast:
+            return status.forecast.message, status.forecast.evidence
+        case Role.RESOLUTION if status.plan:
+            return status.plan.summary, []
+        case Role.COMMUNICATION:
+            return status.story, []
+    return "", []
+
+
+def _iter_model_calls(explanation: Explanation) -> Iterator[ModelCall]:
+    for answer in explanation.answers:
+        usage = answer.model_dump(include={"prompt", "model", "input_tokens", "output_tokens", "milliseconds"})
+        yield ModelCall(**usage, result=Result.ANSWERED, cost_usd=answer.cost, notes=answer.dropped)
+    for failure in explanation.unanswered:
+        yield ModelCall(
+            prompt=failure.prompt,
+            model=failure.model,
+            result=failure.result,
+            cost_usd=failure.cost,
+            notes=[failure.why],
+        )

@@ -2,11 +2,20 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Literal
 
+from incident_commander.api.agent import Agent
+from incident_commander.api.incident import Incident
 from incident_commander.api.meta import Timestamp
+from incident_commander.api.policy import ConsensusPolicy
+from incident_commander.api.statement import Vote
+from incident_commander.consensus.audit import audit, nothing_decided
+from incident_commander.consensus.envelope import read_unverified
+from incident_commander.errors import InvalidStatement
+from incident_commander.history.audience import redact_for_audience
 from incident_commander.views.base import View
-from incident_commander.views.votes import VotesView
+from incident_commander.views.votes import VotesView, build_votes_view
 
 
 class SignedVote(View):
@@ -46,3 +55,43 @@ class VoteAudit(View):
     result: Literal["Verified", "Failed", "Incomplete", "NoCertificate"]
     checks: list[CertificateCheck]
     gaps: list[str]
+
+
+def build_vote_audit(
+    incident: Incident, agents: Sequence[Agent] | None, policy: ConsensusPolicy | None, gaps: Sequence[str] = ()
+) -> VoteAudit:
+    """Check the certificate. ``gaps`` names inputs that could not be read, which makes the result Incomplete."""
+    is_undecided = nothing_decided(incident)
+    findings = [] if is_undecided or agents is None else audit(incident, agents, policy)
+    checks = [CertificateCheck(claim=item.claim, passed=item.holds, detail=item.detail) for item in findings]
+    return VoteAudit(
+        votes=build_votes_view(incident),
+        envelopes=[
+            SignedVote(agent=vote.agent, envelope=vote.envelope if _is_publishable(vote.envelope, incident) else None)
+            for vote in incident.status.consensus.votes
+        ],
+        keys=[
+            AgentKey(agent=agent.metadata.name, **dict(key)) for agent in agents or () for key in agent.spec.public_keys
+        ],
+        result="NoCertificate" if is_undecided else _summarize_checks(checks, gaps),
+        checks=redact_for_audience(checks, incident),
+        gaps=redact_for_audience(list(gaps), incident),
+    )
+
+
+def _summarize_checks(
+    checks: Sequence[CertificateCheck], gaps: Sequence[str]
+) -> Literal["Verified", "Failed", "Incomplete"]:
+    results = {check.passed for check in checks}
+    if False in results:
+        return "Failed"
+    return "Verified" if results == {True} and not gaps else "Incomplete"
+
+
+def _is_publishable(envelope: str, incident: Incident) -> bool:
+    """Return True if the envelope holds a vote that needs no redaction. Redaction cannot see through base64."""
+    try:
+        statement = read_unverified(envelope)
+    except InvalidStatement:
+        return False
+    return isinstance(statement.body, Vote) and redact_for_audience(statement, incident) == statement

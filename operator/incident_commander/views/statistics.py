@@ -2,10 +2,21 @@
 
 from __future__ import annotations
 
+from collections import Counter, defaultdict
+from collections.abc import Sequence
+from dataclasses import asdict
+
+from incident_commander.api.incident import Outcome
 from incident_commander.api.meta import Timestamp
-from incident_commander.api.outcomes import Tone
+from incident_commander.api.outcomes import OUTCOMES, Tone
+from incident_commander.history.record import Record
+from incident_commander.history.records import month_of
+from incident_commander.history.reports.by_hand import half, held_against_people, times_of
+from incident_commander.history.reports.month import has_failed_fix, is_automatic, sum_costs
+from incident_commander.history.reports.month_data import MonthData
+from incident_commander.history.statistics import Standing, of_agents, of_runbooks
 from incident_commander.views.base import View
-from incident_commander.views.document import DocumentView
+from incident_commander.views.document import DocumentView, build_document_view
 
 
 class OutcomeCount(View):
@@ -75,3 +86,60 @@ class StatisticsView(View):
     """Months with records, oldest first."""
     learning: LearningView
     report: DocumentView
+
+
+def build_statistics(data: MonthData) -> StatisticsView:
+    """Compute the values with the same functions as the report."""
+    by_month: dict[str, list[Record]] = defaultdict(list)
+    for record in data.records:
+        by_month[month_of(record.ended)].append(record)
+    current = by_month.get(data.month, [])
+    totals, comparison = _build_totals(data.month, current), held_against_people(current, data.records)
+    return StatisticsView(
+        totals=totals,
+        prevented_note="" if totals.prevented else "Not measured: the operator does not open Incidents from forecasts",
+        avoided_minutes=comparison.total.total_seconds() / 60 if comparison.found else None,
+        trend=[_build_totals(month, records) for month, records in sorted(by_month.items())],
+        learning=LearningView(
+            records=len(data.records),
+            since=min((record.began for record in data.records), default=None),
+            runbooks=[_build_accuracy(results) for results in of_runbooks(data.records)],
+            agents=[_build_accuracy(results) for results in of_agents(data.records)],
+        ),
+        report=build_document_view(data.report),
+    )
+
+
+def _build_totals(month: str, records: Sequence[Record]) -> MonthTotals:
+    counts, recovery_times = Counter(record.outcome for record in records), times_of(records)
+    return MonthTotals(
+        month=month,
+        incidents=len(records),
+        automatic=sum(map(is_automatic, records)),
+        prevented=counts[Outcome.PREVENTED],
+        failed_fixes=sum(map(has_failed_fix, records)),
+        median_recovery_seconds=half(recovery_times).total_seconds() if recovery_times else None,
+        costs=[_build_cost(currency, total, records) for currency, total in sum_costs(records).items()],
+        outcomes=[
+            OutcomeCount(outcome=outcome, label=text.label, tone=text.tone, count=counts[outcome])
+            for outcome, text in OUTCOMES.items()
+            if counts[outcome]
+        ],
+    )
+
+
+def _build_cost(currency: str, total: float, records: Sequence[Record]) -> CostTotal:
+    priced = [record for record in records if record.currency == currency]
+    has_bounds = all(record.money_low and record.money_high for record in priced)
+    return CostTotal(
+        currency=currency,
+        value=total,
+        low=sum(float(record.money_low) for record in priced) if has_bounds else None,
+        high=sum(float(record.money_high) for record in priced) if has_bounds else None,
+        basis=f"From the cost per minute in ServiceProfiles; known for {len(priced)} of {len(records)} incidents",
+    )
+
+
+def _build_accuracy(results: Standing) -> Accuracy:
+    low, high = results.interval
+    return Accuracy(**asdict(results), low=low, high=high)

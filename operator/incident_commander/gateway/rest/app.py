@@ -3,18 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from functools import cache, partial
+from pathlib import Path
 
 from fastapi import APIRouter, Depends, FastAPI
 from fastapi.exceptions import RequestValidationError
 from starlette.exceptions import HTTPException
+from starlette.middleware.gzip import GZipMiddleware
 from starlette.requests import Request
 from starlette.responses import Response
 
 from incident_commander.errors import IncidentCommanderError
 from incident_commander.gateway.rest.backend import Backend
 from incident_commander.gateway.rest.dependencies import authenticate
+from incident_commander.gateway.rest.limits import RateLimiter
+from incident_commander.gateway.rest.middleware import RequestGuard
+from incident_commander.gateway.rest.openapi import build_openapi
+from incident_commander.gateway.rest.pages import STATIC_DIRECTORY, Pages
 from incident_commander.gateway.rest.problems import build_problem_response
-from incident_commander.gateway.rest.routes import decisions, demo, incidents, installation
+from incident_commander.gateway.rest.routes import decisions, demo, incidents, installation, public
 
 
 def create_api(routers: Sequence[APIRouter] = ()) -> FastAPI:
@@ -27,10 +34,17 @@ def create_api(routers: Sequence[APIRouter] = ()) -> FastAPI:
     return app
 
 
-def create_app(backend: Backend, routers: Sequence[APIRouter] = ()) -> FastAPI:
+def create_app(backend: Backend, routers: Sequence[APIRouter] = (), pages: Path = STATIC_DIRECTORY) -> FastAPI:
     """Create the console: the API, its documentation and the pages."""
     app = create_api(routers)
     app.state.backend = backend
+    app.state.read_limiter = RateLimiter(backend.limits.reads_per_minute)
+    app.state.write_limiter = RateLimiter(backend.limits.writes_per_minute)
+    app.state.get_openapi = cache(partial(build_openapi, app))
+    app.include_router(public.router)
+    app.router.default = Pages(pages)
+    app.add_middleware(RequestGuard, limits=backend.limits)
+    app.add_middleware(GZipMiddleware, minimum_size=1024, compresslevel=6)
     for error_type in (IncidentCommanderError, RequestValidationError, HTTPException):
         app.add_exception_handler(error_type, _handle_error)
     return app

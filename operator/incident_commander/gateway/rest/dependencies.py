@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import ceil
 from typing import Annotated, cast
 
 from fastapi import Depends, Path, Request
@@ -26,6 +27,10 @@ async def authenticate(request: Request, backend: BackendDep) -> Caller:
     caller = await backend.access.authenticate(request)
     if not caller.name:
         raise ApiError(401, "Unauthenticated", "the credentials name no user", "log in again")
+    limiter = request.app.state.read_limiter if request.method == "GET" else request.app.state.write_limiter
+    if seconds := ceil(limiter.acquire(caller.name)):
+        detail = f"you exceeded {limiter.per_minute} {request.method} requests per minute"
+        raise ApiError(429, "RateLimited", detail, f"retry in {seconds} s", headers={"Retry-After": str(seconds)})
     return caller
 
 

@@ -61,7 +61,7 @@ def month_report(
     ``uncounted`` names Incidents that ended in the month but have no record.
     """
     current = [record for record in records if month_of(record.ended) == month]
-    automatic = [record for record in current if _is_automatic(record)]
+    automatic = [record for record in current if is_automatic(record)]
     comparison = held_against_people(current, records)
     sections = (
         Section("Time to recovery", [*_build_durations(current)]),
@@ -130,7 +130,7 @@ def _build_figures(records: Sequence[Record], previous_month: Sequence[Record]) 
     yield Figure(str(len(records)), "incidents", f"{len(previous_month)} the month before" if previous_month else "")
     if times := times_of(records):
         yield Figure(span(half(times)), "median time to recovery", _describe_tail(times))
-    for currency, total in _sum_costs(records).items():
+    for currency, total in sum_costs(records).items():
         priced = sum(record.currency == currency for record in records)
         yield Figure(f"{total:,.0f} {currency}", "estimated cost", f"known for {priced} of {len(records)}")
     prevented = sum(record.outcome == Outcome.PREVENTED for record in records)
@@ -151,8 +151,8 @@ def _build_durations(records: Sequence[Record]) -> Iterator[Block]:
     yield Bars("Incidents by the time from the first alert to the last one resolved", buckets)
     rows = []
     for name, group in (
-        ("Automatic", [r for r in records if _is_automatic(r)]),
-        ("With manual action", [r for r in records if not _is_automatic(r)]),
+        ("Automatic", [r for r in records if is_automatic(r)]),
+        ("With manual action", [r for r in records if not is_automatic(r)]),
     ):
         if durations := times_of(group):
             rows.append((name, str(len(durations)), span(half(durations)), span(max(durations))))
@@ -170,7 +170,7 @@ def _build_manual_reasons(records: Sequence[Record]) -> Iterator[Block]:
     """Yield a table of the reasons for manual action, with the most common causes of each."""
     causes: dict[str, Counter[str]] = defaultdict(Counter)
     for record in records:
-        if not _is_automatic(record):
+        if not is_automatic(record):
             causes[record.why][record.cause or "unknown"] += 1
     rows = [
         (
@@ -190,7 +190,7 @@ def _build_noisy_alerts(records: Sequence[Record]) -> Iterator[Block]:
     healed = Counter(
         name
         for record in records
-        if record.outcome == Outcome.SELF_HEALED and _is_automatic(record)
+        if record.outcome == Outcome.SELF_HEALED and is_automatic(record)
         for name in record.alerts
     )
     noisy = [(name, count) for name, count in healed.most_common(_MAX_ROWS) if count * 2 > fired[name]]
@@ -200,7 +200,7 @@ def _build_noisy_alerts(records: Sequence[Record]) -> Iterator[Block]:
 
 
 def _build_failed_fixes(records: Sequence[Record]) -> Iterator[Block]:
-    failed = [record for record in records if record.undone or record.outcome == Outcome.ROLLED_BACK]
+    failed = [record for record in records if has_failed_fix(record)]
     if failed:
         rows = [(_format_name(r), r.runbook, spaced(r.cause), _describe_undo(r)) for r in failed]
         yield Table(("Incident", "Runbook", "Cause", "Result"), rows[:_MAX_ROWS])
@@ -256,8 +256,8 @@ def _build_trend(records: Sequence[Record]) -> Table:
         months[month_of(record.ended)].append(record)
     rows = []
     for month, group in sorted(months.items()):
-        times, money = times_of(group), ", ".join(f"{total:,.0f} {name}" for name, total in _sum_costs(group).items())
-        ratio = f"{sum(map(_is_automatic, group)) / len(group):.0%}"
+        times, money = times_of(group), ", ".join(f"{total:,.0f} {name}" for name, total in sum_costs(group).items())
+        ratio = f"{sum(map(is_automatic, group)) / len(group):.0%}"
         rows.append((month, str(len(group)), ratio, span(half(times)) if times else "", money))
     return Table(("Month", "Incidents", "Automatic", "Median recovery", "Estimated cost"), rows, numbers=True)
 
@@ -297,7 +297,13 @@ def _classify_record(record: Record) -> Iterator[str]:
         yield "followed" if record.followed and record.over is not None else "ignored"
 
 
-def _is_automatic(record: Record) -> bool:
+def has_failed_fix(record: Record) -> bool:
+    """Return True if a fix failed or was undone."""
+    return record.undone or record.outcome == Outcome.ROLLED_BACK
+
+
+def is_automatic(record: Record) -> bool:
+    """Return True if the Incident was resolved without manual action."""
     return record.outcome in ALONE and not record.people and not record.human_involved
 
 
@@ -309,7 +315,8 @@ def _describe_tail(times: Sequence[timedelta]) -> str:
     return f"p90: {span(timedelta(seconds=seconds))}"
 
 
-def _sum_costs(records: Sequence[Record]) -> Mapping[str, float]:
+def sum_costs(records: Sequence[Record]) -> Mapping[str, float]:
+    """Return the total estimated cost by currency."""
     sums: dict[str, float] = defaultdict(float)
     for record in records:
         if record.currency:

@@ -2,9 +2,17 @@
 
 from __future__ import annotations
 
+from datetime import timedelta
+
 from fastapi import APIRouter
 
-from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, IncidentDep
+from incident_commander.api import kinds
+from incident_commander.api.incident import Incident
+from incident_commander.decisions.rules import Action, DecisionRequest
+from incident_commander.decisions.trigger import build_manual_incident, list_target_incidents, read_target_ref
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.gateway.rest.deciding import FIELD_MANAGER, record_decision
+from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, IncidentDep, require_permission
 from incident_commander.gateway.rest.models import (
     ClaimBody,
     DecisionBody,
@@ -13,7 +21,8 @@ from incident_commander.gateway.rest.models import (
     SnoozeBody,
     TriggerBody,
 )
-from incident_commander.views.summary import IncidentSummary
+from incident_commander.gateway.rest.problems import ApiError
+from incident_commander.views.summary import IncidentSummary, build_summary
 
 router = APIRouter(tags=["Decisions"])
 
@@ -21,7 +30,18 @@ router = APIRouter(tags=["Decisions"])
 @router.post("/incidents/trigger", status_code=201)
 async def trigger_incident(body: TriggerBody, backend: BackendDep, caller: CallerDep) -> IncidentSummary:
     """Open an Incident without an alert. Responds with 409 if the target already has an open one."""
-    raise NotImplementedError
+    kind = next(kind for kind in kinds.ALL if kind.kind == body.kind)
+    namespace = body.namespace if kind.namespaced else backend.operator_namespace
+    await require_permission(backend, caller, "create", namespace)
+    target = await read_target_ref(caller.cluster, kind, namespace, body.name)
+    for incident in map(Incident.model_validate, await list_target_incidents(caller.cluster, target, namespace)):
+        if not incident.status.phase.terminal:
+            raise ApiError(
+                409, "AlreadyOpen", f"Incident {incident.key} is already open for {target}", "follow that one"
+            )
+    manifest = build_manual_incident(target, namespace, body.reason, body.severity, caller.name)
+    stored = await caller.cluster.create(kinds.INCIDENT, namespace, manifest, field_manager=FIELD_MANAGER)
+    return build_summary(Incident.model_validate(stored))
 
 
 @router.post("/incidents/{namespace}/{name}/approve")
@@ -29,7 +49,8 @@ async def approve_incident(
     body: PlanDecisionBody, incident: IncidentDep, backend: BackendDep, caller: CallerDep
 ) -> DecisionResult:
     """Approve the pending plan. Responds with 409 if the plan, the Incident or the target changed."""
-    raise NotImplementedError
+    request = DecisionRequest(Action.APPROVE, caller.name, body.plan_digest, body.uid, redact(body.reason))
+    return await record_decision(backend, caller, incident, request)
 
 
 @router.post("/incidents/{namespace}/{name}/reject")
@@ -37,7 +58,8 @@ async def reject_incident(
     body: PlanDecisionBody, incident: IncidentDep, backend: BackendDep, caller: CallerDep
 ) -> DecisionResult:
     """Reject the pending plan."""
-    raise NotImplementedError
+    request = DecisionRequest(Action.REJECT, caller.name, body.plan_digest, body.uid, redact(body.reason))
+    return await record_decision(backend, caller, incident, request)
 
 
 @router.post("/incidents/{namespace}/{name}/undo")
@@ -45,7 +67,8 @@ async def undo_incident(
     body: PlanDecisionBody, incident: IncidentDep, backend: BackendDep, caller: CallerDep
 ) -> DecisionResult:
     """Undo the applied fix."""
-    raise NotImplementedError
+    request = DecisionRequest(Action.UNDO, caller.name, body.plan_digest, body.uid, redact(body.reason))
+    return await record_decision(backend, caller, incident, request)
 
 
 @router.post("/incidents/{namespace}/{name}/claim")
@@ -53,7 +76,8 @@ async def claim_incident(
     body: ClaimBody, incident: IncidentDep, backend: BackendDep, caller: CallerDep
 ) -> DecisionResult:
     """Claim the Incident, which stops automatic changes."""
-    raise NotImplementedError
+    request = DecisionRequest(Action.CLAIM, caller.name, uid=body.uid, take_over_from=body.take_over_from)
+    return await record_decision(backend, caller, incident, request)
 
 
 @router.post("/incidents/{namespace}/{name}/release")
@@ -61,7 +85,8 @@ async def release_incident(
     body: DecisionBody, incident: IncidentDep, backend: BackendDep, caller: CallerDep
 ) -> DecisionResult:
     """Release the caller's claim."""
-    raise NotImplementedError
+    request = DecisionRequest(Action.RELEASE, caller.name, uid=body.uid)
+    return await record_decision(backend, caller, incident, request)
 
 
 @router.post("/incidents/{namespace}/{name}/snooze")
@@ -69,4 +94,5 @@ async def snooze_incident(
     body: SnoozeBody, incident: IncidentDep, backend: BackendDep, caller: CallerDep
 ) -> DecisionResult:
     """Pause reminders and escalation. Remediation continues."""
-    raise NotImplementedError
+    request = DecisionRequest(Action.SNOOZE, caller.name, uid=body.uid, snooze_for=timedelta(seconds=body.seconds))
+    return await record_decision(backend, caller, incident, request)

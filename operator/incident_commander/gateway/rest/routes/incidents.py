@@ -6,7 +6,9 @@ from typing import Annotated
 
 from fastapi import APIRouter, Query, Response
 
+from incident_commander.gateway.rest.deciding import list_decisions
 from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, IncidentDep, ReaderDep
+from incident_commander.gateway.rest.downloads import DOWNLOAD_RESPONSES, build_download
 from incident_commander.gateway.rest.listing import build_page
 from incident_commander.gateway.rest.models import (
     IncidentList,
@@ -15,9 +17,10 @@ from incident_commander.gateway.rest.models import (
     ReportFormat,
     TimelineResponse,
 )
+from incident_commander.views.detail import build_detail, build_timeline
 from incident_commander.views.evidence import ChangeList, EvidenceView, SimilarList
-from incident_commander.views.playback import PlaybackView
-from incident_commander.views.reasoning import ReasoningView
+from incident_commander.views.playback import PlaybackView, build_playback, list_timeline_gaps
+from incident_commander.views.reasoning import ReasoningView, build_reasoning
 from incident_commander.views.signatures import VoteAudit
 
 router = APIRouter(tags=["Incidents"])
@@ -34,13 +37,14 @@ async def list_incidents(
 @router.get("/incidents/{namespace}/{name}")
 async def get_incident(incident: IncidentDep, backend: BackendDep, caller: CallerDep) -> IncidentResponse:
     """Return an Incident and the decisions available to the caller."""
-    raise NotImplementedError
+    decisions = await list_decisions(backend, caller, incident)
+    return IncidentResponse(**dict(build_detail(incident)), decisions=decisions, now=backend.now())
 
 
 @router.get("/incidents/{namespace}/{name}/timeline")
 async def get_timeline(incident: IncidentDep) -> TimelineResponse:
     """Return the timeline, including alert transitions."""
-    raise NotImplementedError
+    return TimelineResponse(items=build_timeline(incident), gaps=list_timeline_gaps(incident))
 
 
 @router.get("/incidents/{namespace}/{name}/evidence")
@@ -70,18 +74,18 @@ async def get_similar(incident: IncidentDep, reader: ReaderDep) -> SimilarList:
 @router.get("/incidents/{namespace}/{name}/reasoning")
 async def get_reasoning(incident: IncidentDep) -> ReasoningView:
     """Return each agent's reasoning, the decision tree, the source of each sentence and the model cost."""
-    raise NotImplementedError
+    return build_reasoning(incident)
 
 
 @router.get("/incidents/{namespace}/{name}/playback")
 async def get_playback(incident: IncidentDep) -> PlaybackView:
     """Return the Incident's history as frames."""
-    raise NotImplementedError
+    return build_playback(incident)
 
 
-@router.get("/incidents/{namespace}/{name}/report")
+@router.get("/incidents/{namespace}/{name}/report", responses=DOWNLOAD_RESPONSES)
 async def download_report(
     incident: IncidentDep, reader: ReaderDep, file_format: Annotated[ReportFormat, Query(alias="format")] = "html"
 ) -> Response:
     """Download the post-incident report."""
-    raise NotImplementedError
+    return await build_download(await reader.read_report(incident), file_format, incident.metadata.name)

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from importlib.metadata import version
 from typing import Annotated
 
 from fastapi import APIRouter, Query, Response
 
+from incident_commander.api import kinds
+from incident_commander.api.policy import RemediationPolicy
+from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.gateway.rest.dependencies import BackendDep, CallerDep, ReaderDep
+from incident_commander.gateway.rest.downloads import DOWNLOAD_RESPONSES, build_download
 from incident_commander.gateway.rest.listing import summarize_health
 from incident_commander.gateway.rest.models import (
     HealthSummary,
@@ -15,8 +20,10 @@ from incident_commander.gateway.rest.models import (
     StatisticsQuery,
     StatusResponse,
 )
-from incident_commander.views.installation import AgentList, PolicyList
-from incident_commander.views.statistics import StatisticsView
+from incident_commander.gateway.rest.reader import VERIFIER_ROLE, require_role
+from incident_commander.gateway.rest.status import read_agent_list, read_status
+from incident_commander.views.installation import AgentList, PolicyList, PolicyView
+from incident_commander.views.statistics import StatisticsView, build_statistics
 
 router = APIRouter(tags=["Installation"])
 
@@ -24,7 +31,15 @@ router = APIRouter(tags=["Installation"])
 @router.get("/me")
 async def get_me(backend: BackendDep, caller: CallerDep) -> Me:
     """Return the caller's identity."""
-    raise NotImplementedError
+    return Me(
+        name=caller.name,
+        groups=list(caller.groups),
+        mode=backend.access.mode,
+        expires_at=caller.expires_at,
+        simulated=backend.demo is not None,
+        version=version("incident-commander"),
+        now=backend.now(),
+    )
 
 
 @router.get("/health")
@@ -36,28 +51,35 @@ async def get_health(backend: BackendDep, caller: CallerDep) -> HealthSummary:
 @router.get("/status")
 async def get_status(backend: BackendDep, caller: CallerDep) -> StatusResponse:
     """Return circuit breakers, queues, resource usage, destinations, audit sinks, models and API limits."""
-    raise NotImplementedError
+    return await read_status(backend, caller)
 
 
 @router.get("/agents")
 async def list_agents(backend: BackendDep, caller: CallerDep) -> AgentList:
     """List the agents. Requires ClusterRole incident-verifier."""
-    raise NotImplementedError
+    return await read_agent_list(backend, caller)
 
 
 @router.get("/policies")
 async def list_policies(caller: CallerDep) -> PolicyList:
     """List the RemediationPolicies. Requires ClusterRole incident-verifier."""
-    raise NotImplementedError
+    with require_role(VERIFIER_ROLE):
+        policies = map(RemediationPolicy.model_validate, await caller.cluster.list(kinds.REMEDIATION_POLICY))
+    items = [
+        PolicyView(name=policy.metadata.name, spec=policy.spec, conditions=policy.status.conditions)
+        for policy in policies
+    ]
+    return redact(PolicyList(items=items))
 
 
 @router.get("/statistics")
 async def get_statistics(query: Annotated[StatisticsQuery, Query()], reader: ReaderDep) -> StatisticsView:
     """Return the monthly report's values. Requires Role incident-commander-records-reader."""
-    raise NotImplementedError
+    return build_statistics(await reader.read_month(query))
 
 
-@router.get("/statistics/report")
+@router.get("/statistics/report", responses=DOWNLOAD_RESPONSES)
 async def download_month_report(query: Annotated[MonthReportQuery, Query()], reader: ReaderDep) -> Response:
     """Download the monthly report. Requires Role incident-commander-records-reader."""
-    raise NotImplementedError
+    data = await reader.read_month(query)
+    return await build_download(data.report, query.format, f"incidents-{data.month}")

@@ -1,0 +1,103 @@
+"""The decisions available to a caller, and their submission with the caller's credentials."""
+
+from __future__ import annotations
+
+import asyncio
+from datetime import datetime
+
+from incident_commander.api.incident import Incident
+from incident_commander.decisions.effects import warn_about_fault
+from incident_commander.decisions.errors import DecisionRefused
+from incident_commander.decisions.preflight import check_certificate, check_guards, check_targets, check_undo
+from incident_commander.decisions.rules import (
+    DEFAULT_SNOOZE,
+    Action,
+    DecisionRequest,
+    evaluate_decision,
+    get_pending_plan,
+    get_undoable_attempt,
+)
+from incident_commander.decisions.submit import submit_decision
+from incident_commander.errors import Forbidden
+from incident_commander.gateway.rest.backend import Backend, Caller
+from incident_commander.gateway.rest.dependencies import require_permission
+from incident_commander.gateway.rest.models import AvailableDecision, DecisionResult
+from incident_commander.gateway.rest.reader import Reader
+from incident_commander.history.audience import redact_for_audience
+
+FIELD_MANAGER = "incident-commander-console"
+_UNDO_WARNING = "an undo blocks further fixes of the object, and counts as a failure towards the circuit breaker"
+
+
+async def list_decisions(backend: Backend, caller: Caller, incident: Incident) -> list[AvailableDecision]:
+    """Evaluate every action against the Incident's state and the caller's permissions."""
+    namespace = incident.metadata.namespace
+    decisions = [_evaluate_action(incident, action, caller.name, backend.now()) for action in Action]
+    if not await backend.access.is_allowed(caller, "patch", namespace):
+        reason = (
+            f"you have no permission to patch Incidents in namespace {namespace}; ask for ClusterRole incident-approver"
+        )
+        decisions = [
+            AvailableDecision(action=decision.action, enabled=False, disabled_reason=decision.disabled_reason or reason)
+            for decision in decisions
+        ]
+    return redact_for_audience(decisions, incident)
+
+
+async def record_decision(
+    backend: Backend, caller: Caller, incident: Incident, request: DecisionRequest
+) -> DecisionResult:
+    """Check a decision and write it as the caller. Raises ``DecisionRefused``, ``ApiError`` or ``ClusterError``."""
+    await require_permission(backend, caller, "patch", incident.metadata.namespace or "")
+    try:
+        evaluate_decision(incident, request, backend.now())
+        warnings = await _run_preflight(
+            Reader(caller.cluster, backend.now, backend.operator_namespace), incident, request
+        )
+        change = await submit_decision(
+            caller.cluster, incident, request, field_manager=FIELD_MANAGER, now=backend.now, sleep=asyncio.sleep
+        )
+    except DecisionRefused as refusal:
+        advice = refusal.describe_next_step(incident, "kubectl incident")
+        raise type(refusal)(redact_for_audience(str(refusal), incident), advice) from None
+    return redact_for_audience(DecisionResult(message=change.message, warnings=warnings), incident)
+
+
+def _evaluate_action(incident: Incident, action: Action, user: str, now: datetime) -> AvailableDecision:
+    digest, claimant, warnings = "", "", []
+    try:
+        if action in (Action.APPROVE, Action.REJECT):
+            digest = get_pending_plan(incident, None, now).digest
+        elif action is Action.UNDO:
+            attempt = get_undoable_attempt(incident, None)
+            digest, warnings = attempt.plan_digest, [*warn_about_fault(incident, attempt), _UNDO_WARNING]
+        elif action is Action.CLAIM and incident.spec.claim is not None:
+            claimant = incident.spec.claim.by
+            warnings = [f"this replaces the claim of {claimant}"]
+        request = DecisionRequest(action, user, digest, take_over_from=claimant, snooze_for=DEFAULT_SNOOZE)
+        effect = evaluate_decision(incident, request, now).effect
+    except DecisionRefused as refusal:
+        return AvailableDecision(action=action, enabled=False, disabled_reason=str(refusal))
+    return AvailableDecision(
+        action=action, enabled=True, effect=effect, warnings=warnings, plan_digest=digest, take_over_from=claimant
+    )
+
+
+async def _run_preflight(reader: Reader, incident: Incident, request: DecisionRequest) -> list[str]:
+    """Raise ``DecisionRefused`` for what the executor would refuse, and return warnings."""
+    if request.action is Action.UNDO:
+        await check_undo(reader.cluster, get_undoable_attempt(incident, request.plan_digest))
+    if request.action is not Action.APPROVE:
+        return []
+    now, warnings = reader.now(), []
+    plan = get_pending_plan(incident, request.plan_digest, now)
+    await check_targets(reader.cluster, plan)
+    try:
+        agents = await reader.read_agents()
+    except Forbidden:
+        agents = None
+        warnings.append("you may not read the Agents' keys, so only the executor verifies the signatures")
+    check_certificate(incident, plan, agents, now)
+    if delay := await check_guards(reader.cluster, incident, plan, reader.operator_namespace, now):
+        warnings.append(f"execution is delayed: {delay}")
+    return warnings

@@ -1,0 +1,47 @@
+"""Reports as file downloads."""
+
+from __future__ import annotations
+
+import asyncio
+from importlib.util import find_spec
+from typing import Any
+
+from starlette.responses import Response
+
+from incident_commander.gateway.rest.models import ReportFormat
+from incident_commander.gateway.rest.problems import ApiError
+from incident_commander.history.reports.document import Document
+from incident_commander.history.reports.markdown import markdown
+from incident_commander.history.reports.page import page
+from incident_commander.views.document import DocumentView, build_document_view
+
+_FORMATS = {
+    "html": ("text/html", "html"),
+    "markdown": ("text/markdown", "md"),
+    "pdf": ("application/pdf", "pdf"),
+    "json": ("application/json", "json"),
+}
+DOWNLOAD_RESPONSES: dict[int | str, dict[str, Any]] = {
+    200: {"model": DocumentView, "content": {media_type: {} for media_type, _ in _FORMATS.values()}}
+}
+
+
+async def build_download(document: Document, file_format: ReportFormat, stem: str) -> Response:
+    """Render a redacted report as an attachment. ``stem`` must be safe in a header."""
+    media_type, suffix = _FORMATS[file_format]
+    content = await asyncio.to_thread(_render, document, file_format)
+    return Response(content, 200, {"Content-Disposition": f'attachment; filename="{stem}.{suffix}"'}, media_type)
+
+
+def _render(document: Document, file_format: ReportFormat) -> str | bytes:
+    if file_format == "json":
+        return build_document_view(document).model_dump_json(by_alias=True)
+    if file_format != "pdf":
+        return page(document) if file_format == "html" else markdown(document)
+    if find_spec("reportlab") is None:
+        raise ApiError(
+            406, "FormatUnavailable", "PDF support is not installed", "pip install 'incident-commander[pdf]'"
+        )
+    from incident_commander.history.reports.pdf import pdf
+
+    return pdf(document)

@@ -1,0 +1,67 @@
+"""The input of a monthly report, read from the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+from incident_commander.api import kinds
+from incident_commander.api.names import NOT_ARCHIVED
+from incident_commander.errors import ClusterError
+from incident_commander.evidence import fields
+from incident_commander.evidence.redaction.outbound import redact
+from incident_commander.history.record import Record
+from incident_commander.history.records import month_of, months_until, read_records
+from incident_commander.history.reports.document import Document
+from incident_commander.history.reports.month import month_report, nothing_in
+from incident_commander.ports import Cluster
+from incident_commander.ports.cluster import pages
+
+
+@dataclass(frozen=True, slots=True)
+class MonthData:
+    """A month's redacted report, and the records in scope up to that month."""
+
+    month: str
+    records: Sequence[Record]
+    report: Document
+
+
+async def read_month(
+    cluster: Cluster, operator_namespace: str, month: str, now: datetime, *, namespace: str | None, team: str | None
+) -> MonthData:
+    """Read the records and build the report, optionally for one namespace or team. Raises ``ClusterError``."""
+    months = sorted({*months_until(month), *months_until(month_of(now))})
+    records, incomplete = await read_records(cluster, operator_namespace, months)
+    selected = [
+        record
+        for record in records
+        if namespace in (None, record.namespace) and team in (None, record.team) and month_of(record.ended) <= month
+    ]
+    # Only records have a team, so unrecorded Incidents cannot be attributed to one.
+    unrecorded = await _list_unrecorded(cluster, namespace, month) if team is None else []
+    missing = [earlier for earlier in incomplete if earlier <= month]
+    empty_headline = nothing_in(month, namespace, team, records, now)
+    report = month_report(selected, month, describe_scope(namespace, team), missing, now, empty_headline, unrecorded)
+    return MonthData(month, selected, redact(report))
+
+
+def describe_scope(namespace: str | None, team: str | None) -> str:
+    """Describe a report's filters for its title."""
+    filters = (f"{label} {value}" for label, value in (("team", team), ("namespace", namespace)) if value)
+    return ", ".join(filters) or "all namespaces"
+
+
+async def _list_unrecorded(cluster: Cluster, namespace: str | None, month: str) -> list[str]:
+    """Return the Incidents that ended in the month but have no record yet, or none if they cannot be listed."""
+    keys = []
+    try:
+        async for page in pages(cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
+            for stored in page:
+                ended = fields.parse_moment(fields.text(stored, "status", "finishedAt"))
+                if ended is not None and month_of(ended) == month and not fields.mapping(stored, "status", "impact"):
+                    keys.append(f"{fields.namespace(stored)}/{fields.name(stored)}")
+    except ClusterError:
+        return []
+    return sorted(keys)

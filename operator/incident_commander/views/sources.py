@@ -1,0 +1,105 @@
+"""Attribution of each sentence about an Incident to a rule, a user or a language model."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Literal
+
+from incident_commander.api.causes import Cause
+from incident_commander.api.explanation import Explanation
+from incident_commander.api.incident import Incident
+from incident_commander.api.statement import Citation
+from incident_commander.history.words.plans import plan_rows
+from incident_commander.history.words.text import moment
+from incident_commander.llm.classification import CLASSIFY
+from incident_commander.llm.explanation import EXPLAIN
+from incident_commander.llm.hypotheses import SUPPOSE, standing
+from incident_commander.llm.summary import SUMMARIZE
+from incident_commander.llm.translation import TRANSLATE
+from incident_commander.views.base import View
+
+Origin = Literal["rules", "user", "model"]
+_Sentences = Iterator[tuple[str, str, Sequence[Citation]]]
+"""Triples of text, author and evidence."""
+
+
+class SourcedSentence(View):
+    """A sentence and its author."""
+
+    origin: Origin
+    text: str
+    author: str
+    evidence: list[Citation]
+
+
+def list_sources(incident: Incident, explanation: Explanation | None, headline: str) -> list[SourcedSentence]:
+    """Return the sentences by origin, without redaction. ``headline`` is the status message as it is displayed."""
+    by_origin: dict[Origin, _Sentences] = {
+        "rules": _iter_rule_sentences(incident, headline),
+        "user": _iter_user_sentences(incident),
+    }
+    if explanation is not None:
+        by_origin["model"] = _iter_model_sentences(incident, explanation)
+    return [
+        SourcedSentence(origin=origin, text=text, author=author, evidence=list(evidence))
+        for origin, sentences in by_origin.items()
+        for text, author, evidence in sentences
+    ]
+
+
+def _iter_rule_sentences(incident: Incident, headline: str) -> _Sentences:
+    status = incident.status
+    if headline:
+        actors = (entry.actor for entry in reversed(status.timeline) if entry.message == status.message)
+        yield headline, next(actors, "coordinator"), ()
+    for hypothesis in status.hypotheses:
+        source = f"analyser {hypothesis.analyser}" if hypothesis.analyser else "diagnosis"
+        note = ", no analyser found it" if hypothesis.cause is Cause.UNKNOWN else ""
+        author = f"{source}{note}: {hypothesis.cause}, {hypothesis.confidence}% confidence"
+        yield hypothesis.summary, author, hypothesis.evidence
+    if status.forecast is not None and status.forecast.message:
+        yield status.forecast.message, "prediction", ()
+    if status.plan is not None:
+        fix = "; ".join(text for label, text in plan_rows(status.plan) if label in ("Fix", ""))
+        yield fix or status.plan.steps[0].summary, f"runbook {status.plan.runbook}", ()
+
+
+def _iter_user_sentences(incident: Incident) -> _Sentences:
+    spec = incident.spec
+    if spec.description and not spec.alerts:
+        yield spec.description.split("\n", 1)[0], "the reporter", ()
+    if spec.claim is not None:
+        yield f"Claimed at {moment(spec.claim.at)}", spec.claim.by, ()
+    if (approval := spec.approval) is not None:
+        yield f"{approval.decision} this plan{_format_reason(approval.reason)}", approval.approver, ()
+    if spec.undo is not None:
+        yield f"Undo requested{_format_reason(spec.undo.reason)}", spec.undo.requester, ()
+
+
+def _format_reason(reason: str) -> str:
+    return f": {reason}" if reason else "; no reason was given"
+
+
+def _iter_model_sentences(incident: Incident, explanation: Explanation) -> _Sentences:
+    for claim in explanation.claims:
+        yield claim.text, _describe_model(explanation, EXPLAIN.name), claim.evidence
+    for hypothesis in explanation.hypotheses:
+        confidence = standing(hypothesis, incident.status.hypotheses)
+        note = "confirmed by the rules" if confidence > hypothesis.confidence else "too low to plan a fix"
+        author = f"{_describe_model(explanation, SUPPOSE.name)}: {hypothesis.cause}, {confidence}%, {note}"
+        yield hypothesis.text, author, hypothesis.evidence
+    if (guess := explanation.guess) is not None:
+        support = f"; the rules found: {guess.finding}" if guess.finding else ""
+        yield f"The target may be {guess.target}{support}.", _describe_model(explanation, CLASSIFY.name), ()
+    for passage in explanation.summary:
+        yield f"{passage.part}: {passage.text}", _describe_model(explanation, SUMMARIZE.name), passage.evidence
+    for sentence in explanation.translation.sentences if explanation.translation is not None else ():
+        yield sentence, _describe_model(explanation, TRANSLATE.name), ()
+
+
+def _describe_model(explanation: Explanation, task: str) -> str:
+    """Return the model and prompt that handled a task."""
+    for answer in explanation.answers:
+        if answer.prompt.partition("/")[0] == task:
+            return f"{answer.name or answer.model} ({answer.prompt})"
+    return f"{explanation.model} ({explanation.prompt})"
