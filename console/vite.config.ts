@@ -1,0 +1,14 @@
+import { defineConfig } from "vite";
+import { sizeBudget } from "./size-budget.ts";
+
+export default defineConfig({
+  plugins: [sizeBudget(200_000)],
+  build: {
+    outDir: "../operator/incident_commander/gateway/static",
+    emptyOutDir: true,
+    license: { fileName: "licenses.txt" },
+    reportCompressedSize: false,
+    // The 3D view exceeds the default limit, but loads only on demand.
+    chunkSizeWarningLimit: 800,
+  },
+});
