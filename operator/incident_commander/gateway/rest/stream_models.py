@@ -6,13 +6,32 @@ from typing import Annotated, Literal
 
 from pydantic import Field, RootModel
 
-from incident_commander.api.meta import Timestamp
+from incident_commander.api.incident import Outcome, Phase
+from incident_commander.api.meta import ShortText, Timestamp
+from incident_commander.api.statement import Severity
+from incident_commander.gateway.rest.models import Input, Namespace
 from incident_commander.views.base import View
 from incident_commander.views.summary import IncidentSummary
 
 
+class StreamQuery(Input):
+    """The filters of the Incident list, and the position to resume from."""
+
+    namespace: Namespace | None = None
+    state: Literal["all", "open", "attention", "finished"] = "all"
+    severity: Severity | None = None
+    phase: Phase | None = None
+    outcome: Outcome | None = None
+    q: ShortText = ""
+    cursor: ShortText = ""
+    """The last message's cursor. An unknown cursor gives a snapshot."""
+
+
 class StreamSnapshot(View):
-    """Replaces the client's state. Sent first, unless the stream resumes from `?cursor=`."""
+    """Replaces the client's state. Sent first, unless the stream resumes from `?cursor=`.
+
+    A large snapshot continues in batches; the cursor is empty until its last part.
+    """
 
     type: Literal["snapshot"] = "snapshot"
     cursor: str

@@ -1,0 +1,1 @@
+"""Authentication and authorisation of console users."""

@@ -1,0 +1,39 @@
+"""Limits on stream clients, per console replica."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from incident_commander.gateway.rest.problems import ApiError
+
+MAX_CLIENTS = 2000
+MAX_CLIENTS_PER_USER = 100
+MAX_ROWS_PER_MESSAGE = 250
+"""Bounds the data that is buffered for a client that stops reading."""
+MAX_CLIENT_MESSAGE_BYTES = 1024
+MAX_PINGS_PER_MINUTE = 300
+SEND_TIMEOUT_SECONDS = 10.0
+
+
+class ClientSlots:
+    """The number of open streams by user."""
+
+    def __init__(self) -> None:
+        self._clients = Counter[str]()
+
+    @contextmanager
+    def hold(self, user: str) -> Iterator[None]:
+        """Count a stream while it is open. Raises ``ApiError`` at a limit."""
+        if self._clients[user] >= MAX_CLIENTS_PER_USER:
+            raise ApiError(429, "TooManyStreams", f"you have {MAX_CLIENTS_PER_USER} open streams", "close some tabs")
+        if self._clients.total() >= MAX_CLIENTS:
+            raise ApiError(503, "Overloaded", f"this replica serves {MAX_CLIENTS} streams", "add console replicas")
+        self._clients[user] += 1
+        try:
+            yield
+        finally:
+            self._clients[user] -= 1
+            if not self._clients[user]:
+                del self._clients[user]
