@@ -116,7 +116,7 @@ def build_changes(incident: Incident, edits: Sequence[Edited], gaps: Sequence[st
 def build_similar(incident: Incident, results: Recalled) -> SimilarList:
     """Build the redacted list of similar Incidents."""
     view = SimilarList(
-        summary=successes(results.similar) or "",
+        summary=successes(results.similar),
         items=[_build_match(match) for match in results.similar[:_MAX_ITEMS]],
         gaps=[*results.gaps, *_note_omitted(results.similar, "matches")],
     )
@@ -136,7 +136,8 @@ def _note_omitted(items: Sequence[object], noun: str) -> list[str]:
 def _build_match(match: Similar) -> SimilarIncident:
     past = match.pattern
     return SimilarIncident(
-        **past.model_dump(include={"namespace", "name", "title", "source", "target", "cause", "outcome"}),
+        **past.model_dump(include={"namespace", "name", "source", "target", "cause", "outcome"}),
+        title=past.title,
         started_at=past.began,
         similarity_percent=round(match.share * 100),
         in_common=list(match.common),

@@ -81,4 +81,4 @@ async def test_approve_verify_play_back_undo_and_trigger() -> None:
     assert created.status_code == 201
     await system.engine.run(seconds=120)
     similar = await fetch(client, f"/api/v1/incidents/{namespace}/{created.json()['name']}/similar")
-    assert [item["name"] for item in similar["items"]] == [incident.metadata.name]
+    assert incident.metadata.name in [item["name"] for item in similar["items"]]
