@@ -96,7 +96,7 @@ async def search_similar_incidents(
         return await RecordedMemory(cluster, now, operator_namespace, store, recent, scores).similar(query)
     except Forbidden:
         role = f"Role incident-commander-records-reader in namespace {operator_namespace}"
-        gap = f"only recent Incidents of this namespace were searched; {role} gives access to a year of records"
+        gap = f"only recent Incidents in this namespace were searched; {role} grants access to a year of history"
         return Recalled(similar(query, recent), [gap])
 
 

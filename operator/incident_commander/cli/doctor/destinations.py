@@ -20,7 +20,7 @@ from incident_commander.notifier.preview import example, just_now, preview
 from incident_commander.notifier.schedule import Rules
 from incident_commander.ports import Cluster, Object
 from incident_commander.runtime.destinations import CONFIG_MAP, FILE, WEBHOOK, parsed
-from incident_commander.settings import Settings
+from incident_commander.settings import PREFIX, Settings
 
 _ENV_PREFIX = "INCIDENT_COMMANDER_NOTIFY_"
 
@@ -57,9 +57,9 @@ async def names_of(cluster: Cluster, namespace: str) -> list[str]:
 
 async def links_in(cluster: Cluster, namespace: str) -> Mapping[str, str]:
     """Return the link templates for notifications. Raises ``ClusterError`` or ``ConfigurationError``."""
-    setting = f"{_ENV_PREFIX}LINKS"
-    links = told(await cluster.list(kinds.DEPLOYMENT, namespace), setting)
-    return Settings.from_environment({setting: links or ""}).notify_links
+    deployments = await cluster.list(kinds.DEPLOYMENT, namespace)
+    names = (f"{_ENV_PREFIX}LINKS", f"{PREFIX}CONSOLE_URL")
+    return Settings.from_environment({name: told(deployments, name) or "" for name in names}).notify_links
 
 
 def notifications(facts: Facts) -> Iterator[Finding]:

@@ -8,26 +8,23 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
-from incident_commander.api.names import NOT_ARCHIVED, OPERATOR_NAMESPACE
+from incident_commander.api.names import OPERATOR_NAMESPACE
 from incident_commander.cli.options import Format
 from incident_commander.cli.work.exported import exported
 from incident_commander.cli.work.failure import CommandError, ExitCode
 from incident_commander.cli.work.gather import Addresses, prometheus
 from incident_commander.cli.work.session import Desk, Session, fail
 from incident_commander.errors import ClusterError, Forbidden, IncidentCommanderError
-from incident_commander.evidence import fields
 from incident_commander.guards.undone_changes import MemoryForPeople
-from incident_commander.history.record import Record
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
 from incident_commander.history.reports.markdown import markdown
-from incident_commander.history.reports.month import last_month, month_report, nothing_in
+from incident_commander.history.reports.month import last_month
+from incident_commander.history.reports.month_data import Month, read_month
 from incident_commander.history.reports.page import page
 from incident_commander.history.reports.surroundings import surroundings
-from incident_commander.ports.cluster import pages
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,25 +73,6 @@ async def report(desk: Desk, name: str, addresses: Addresses, written: Written) 
     written.write(incident_report(incident, context, desk.now(), records))
 
 
-@dataclass(frozen=True, slots=True)
-class Month:
-    """The scope of a monthly report. The defaults are last month, all namespaces and all teams."""
-
-    month: str | None
-    namespace: str | None
-    team: str | None
-    operator_namespace: str
-
-    def holds(self, record: Record) -> bool:
-        """Return True if the record matches the namespace and team."""
-        return self.namespace in (None, record.namespace) and self.team in (None, record.team)
-
-    def __str__(self) -> str:
-        """Describe the team and namespace filter."""
-        named = (f"team {self.team}" if self.team else "", f"namespace {self.namespace}" if self.namespace else "")
-        return ", ".join(filter(None, named)) or "all namespaces"
-
-
 async def report_month(desk: Desk, about: Month, written: Written) -> None:
     """Write the monthly report from history records, which outlive their Incidents."""
     month = about.month or last_month(desk.now())
@@ -103,8 +81,7 @@ async def report_month(desk: Desk, about: Month, written: Written) -> None:
         raise CommandError(desk.tried, "invalid month", "use YYYY-MM, for example --month 2026-11", ExitCode.USAGE)
     namespace = about.operator_namespace
     try:
-        months = {*months_until(month), *months_until(month_of(desk.now()))}
-        records, incomplete = await read_records(desk.cluster, namespace, sorted(months))
+        data = await read_month(desk.cluster, about, desk.now())
     except Forbidden as error:
         raise CommandError(
             desk.tried,
@@ -113,25 +90,7 @@ async def report_month(desk: Desk, about: Month, written: Written) -> None:
             "--user=YOU`; this Role can read finished Incidents in all namespaces",
             ExitCode.FORBIDDEN,
         ) from error
-    matching = [record for record in records if about.holds(record) and month_of(record.ended) <= month]
-    missing = [incomplete_month for incomplete_month in incomplete if incomplete_month <= month]
-    empty_message = nothing_in(month, about.namespace, about.team, records, desk.now())
-    uncounted = await _list_unrecorded(desk, about, month) if about.team is None else []  # records know the team
-    written.write(month_report(matching, month, str(about), missing, desk.now(), empty_message, uncounted))
-
-
-async def _list_unrecorded(desk: Desk, scope: Month, month: str) -> list[str]:
-    """Return the readable Incidents that finished in the month but have no history record."""
-    keys = []
-    try:
-        async for page in pages(desk.cluster, kinds.INCIDENT, NOT_ARCHIVED, scope.namespace):
-            for stored in page:
-                ended = fields.parse_moment(fields.text(stored, "status", "finishedAt"))
-                if ended is not None and month_of(ended) == month and not fields.mapping(stored, "status", "impact"):
-                    keys.append(f"{fields.namespace(stored)}/{fields.name(stored)}")
-    except ClusterError:
-        return []  # Optional data: show the report without it.
-    return sorted(keys)
+    written.write(data.report)
 
 
 def report_file(

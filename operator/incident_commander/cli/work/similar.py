@@ -2,24 +2,18 @@
 
 from __future__ import annotations
 
-from contextlib import nullcontext, suppress
+from contextlib import nullcontext
 
-from incident_commander.api import kinds
 from incident_commander.api.incident import Incident
-from incident_commander.api.names import NOT_ARCHIVED
 from incident_commander.api.pattern import Pattern
 from incident_commander.cli.options import Output
 from incident_commander.cli.render.similar import SimilarView
 from incident_commander.cli.render.text import styled
-from incident_commander.cli.work.failure import CommandError
 from incident_commander.cli.work.memory import Place, opened
 from incident_commander.cli.work.output import print_data
-from incident_commander.cli.work.session import Desk, read_as
-from incident_commander.errors import Forbidden
-from incident_commander.history.memory import pattern_of, question_of, similar
-from incident_commander.history.recorded_memory import RecordedMemory
-from incident_commander.ports import IncidentMemory, Object, Recalled, Similar
-from incident_commander.ports.cluster import pages
+from incident_commander.cli.work.session import Desk
+from incident_commander.history.recorded_memory import search_similar_incidents
+from incident_commander.ports import Object, Recalled, Similar
 
 
 async def similar_to(desk: Desk, name: str, place: Place, output: Output) -> None:
@@ -50,30 +44,5 @@ def _serialize_match(match: Similar) -> Object:
 
 async def recalled(desk: Desk, incident: Incident, place: Place) -> Recalled:
     """Search the history and the namespace's unarchived Incidents, which may have no record yet."""
-    query = question_of(incident)
-    if query is None:
-        return Recalled([])
-    namespace, recent = place.operator_namespace, await _recent(desk, incident.metadata.namespace)
-    explanation = incident.status.explanation
-    likenesses = (
-        {likeness.uid: likeness.percent for likeness in explanation.likenesses} if explanation is not None else {}
-    )
-    try:
-        with opened(place.store) if place.store is not None else nullcontext() as store:
-            memory: IncidentMemory = RecordedMemory(desk.cluster, desk.now, namespace, store, recent, likenesses)
-            return await memory.similar(query)
-    except Forbidden:
-        role = f"Role incident-commander-records-reader in namespace {namespace}"
-        gap = f"only recent Incidents in this namespace were searched; {role} grants access to a year of history"
-        return Recalled(similar(query, recent), [gap])
-
-
-async def _recent(desk: Desk, namespace: str | None) -> list[Pattern]:
-    past: list[Pattern] = []
-    async for page in pages(desk.cluster, kinds.INCIDENT, NOT_ARCHIVED, namespace):
-        for stored in page:
-            with suppress(CommandError):
-                incident = read_as(Incident, stored, desk.tried)
-                pattern = pattern_of(incident) if incident.status.outcome is not None else None
-                past += [pattern] if pattern is not None else []
-    return past
+    with opened(place.store) if place.store is not None else nullcontext() as store:
+        return await search_similar_incidents(desk.cluster, incident, desk.now, place.operator_namespace, store)

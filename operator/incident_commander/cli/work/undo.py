@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from incident_commander.api.incident import Attempt, CheckResult, Incident
-from incident_commander.api.plan import Verb
+from incident_commander.api.incident import Incident
 from incident_commander.cli.render.incident import table_of
 from incident_commander.cli.render.text import styled
 from incident_commander.cli.work.decide import explain_refusals, record_decision
 from incident_commander.cli.work.session import Desk
+from incident_commander.decisions.effects import warn_about_fault
 from incident_commander.decisions.preflight import check_undo
 from incident_commander.decisions.rules import (
     Action,
@@ -21,9 +21,7 @@ from incident_commander.executor.breaker import BreakerRule, once_undone, select
 from incident_commander.guards.breaker import list_tripped_namespaces
 from incident_commander.guards.gather import attempts_of, read_breaker, read_history
 from incident_commander.guards.permission import allowing
-from incident_commander.history.reports.verdicts import measured
-from incident_commander.history.words.differences import changes
-from incident_commander.history.words.plans import restarts, undo_rows
+from incident_commander.history.words.plans import undo_rows
 
 _RULE = BreakerRule()
 
@@ -36,7 +34,7 @@ async def undo(desk: Desk, name: str, operator_namespace: str, *, digest: str | 
         attempt = get_undoable_attempt(incident, digest)
         await check_undo(desk.cluster, attempt)
     failed, scope = await _count_failures_after_undo(desk, incident, operator_namespace)
-    risks = [*_warn_about_fault(incident, attempt), *_warn_about_breaker(failed, scope)]
+    risks = [*warn_about_fault(incident, attempt), *_warn_about_breaker(failed, scope)]
     warnings = [("" if index else "Warning", risk) for index, risk in enumerate(risks)]
     desk.out.print(table_of([*undo_rows(attempt), *warnings]))
     desk.confirm(f"Undo attempt {attempt.id} of {incident.key}?", yes=yes)
@@ -53,18 +51,6 @@ async def undo(desk: Desk, name: str, operator_namespace: str, *, digest: str | 
         )
         reset = f"{desk.program} breaker reset --reason ...{f' -n {scope}' if scope else ''}"
         desk.tell_command(f"{when} reset it with", reset)
-
-
-def _warn_about_fault(incident: Incident, attempt: Attempt) -> Iterator[str]:
-    """Yield a warning if the undo reintroduces the diagnosed fault. Restarts and failed fixes need none."""
-    status = incident.status
-    patched = [step for step in attempt.steps if step.verb is Verb.PATCH and step.undo_possible]
-    written = [change for step in patched for change in changes(step.operations, step.pre_image)]
-    if not status.hypotheses or restarts(written) or measured(incident, attempt) is CheckResult.FAIL:
-        return
-    cause = status.plan.cause if status.plan is not None and status.plan.digest == attempt.plan_digest else None
-    hypothesis = next((candidate for candidate in status.hypotheses if candidate.cause is cause), status.hypotheses[0])
-    yield f"this reintroduces the original fault: {hypothesis.summary} ({hypothesis.cause}, {hypothesis.confidence}%)"
 
 
 async def _count_failures_after_undo(

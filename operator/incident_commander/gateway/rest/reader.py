@@ -27,7 +27,7 @@ from incident_commander.history.recorded_memory import search_similar_incidents
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.history.reports.document import Document
 from incident_commander.history.reports.incident import incident_report
-from incident_commander.history.reports.month_data import MonthData, read_month
+from incident_commander.history.reports.month_data import Month, MonthData, read_month
 from incident_commander.history.reports.surroundings import CHANGED_BEFORE, Surroundings, changed_before, surroundings
 from incident_commander.history.words.story import began_at
 from incident_commander.planning.policy import names_of, strictest_consensus
@@ -134,11 +134,9 @@ class Reader:
 
     async def read_month(self, query: StatisticsQuery) -> MonthData:
         """Return a month's report and records. Raises ``ClusterError`` or ``ApiError``."""
-        month = query.month or month_of(self.now())
+        scope = Month(query.month or month_of(self.now()), query.namespace, query.team, self.operator_namespace)
         with require_role(self._describe_role("records-reader")):
-            return await read_month(
-                self.cluster, self.operator_namespace, month, self.now(), namespace=query.namespace, team=query.team
-            )
+            return await read_month(self.cluster, scope, self.now())
 
     async def _read_context(self, incident: Incident) -> Surroundings:
         metrics = _NamespaceMetrics(self.metrics, incident) if self.metrics is not None else None

@@ -34,6 +34,7 @@ from incident_commander.views.installation import (
     build_agent_view,
 )
 
+_STATUS_ROLE = "Role incident-commander-status-reader"
 _OWN_PROCESSES = f"and on (instance, job) {PREFIX}build_info"
 _MODEL = f"{PREFIX}language_model_"
 STATUS_QUERIES = {
@@ -68,7 +69,7 @@ async def read_agent_list(backend: Backend, caller: Caller) -> AgentList:
         agents = [Agent.model_validate(stored) for stored in await caller.cluster.list(kinds.AGENT)]
     gaps: list[str] = []
     leases = None
-    with record_gap(gaps, "heartbeats"):
+    with record_gap(gaps, "heartbeats", _STATUS_ROLE):
         stored = await caller.cluster.list(kinds.LEASE, backend.operator_namespace)
         leases = {fields.name(lease): lease for lease in stored}
     items = [
@@ -84,9 +85,9 @@ async def read_status(backend: Backend, caller: Caller) -> StatusResponse:
     """Read the parts of the status that the caller may see."""
     gaps: list[str] = []
     breaker, budgets = None, []
-    with record_gap(gaps, "circuit breaker"):
+    with record_gap(gaps, "circuit breaker", _STATUS_ROLE):
         breaker = await _read_breaker_view(backend, caller)
-    with record_gap(gaps, "model budgets"):
+    with record_gap(gaps, "model budgets", _STATUS_ROLE):
         spending = await read_cluster_spending(caller.cluster, backend.operator_namespace, backend.now())
         budgets = [
             BudgetView(

@@ -14,9 +14,28 @@ from incident_commander.evidence.redaction.outbound import redact
 from incident_commander.history.record import Record
 from incident_commander.history.records import month_of, months_until, read_records
 from incident_commander.history.reports.document import Document
-from incident_commander.history.reports.month import month_report, nothing_in
+from incident_commander.history.reports.month import last_month, month_report, nothing_in
 from incident_commander.ports import Cluster
 from incident_commander.ports.cluster import pages
+
+
+@dataclass(frozen=True, slots=True)
+class Month:
+    """The scope of a monthly report. The defaults are last month, all namespaces and all teams."""
+
+    month: str | None
+    namespace: str | None
+    team: str | None
+    operator_namespace: str
+
+    def holds(self, record: Record) -> bool:
+        """Return True if the record matches the namespace and team."""
+        return self.namespace in (None, record.namespace) and self.team in (None, record.team)
+
+    def __str__(self) -> str:
+        """Describe the team and namespace filter."""
+        named = (f"team {self.team}" if self.team else "", f"namespace {self.namespace}" if self.namespace else "")
+        return ", ".join(filter(None, named)) or "all namespaces"
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,29 +47,18 @@ class MonthData:
     report: Document
 
 
-async def read_month(
-    cluster: Cluster, operator_namespace: str, month: str, now: datetime, *, namespace: str | None, team: str | None
-) -> MonthData:
+async def read_month(cluster: Cluster, scope: Month, now: datetime) -> MonthData:
     """Read the records and build the report, optionally for one namespace or team. Raises ``ClusterError``."""
+    month, namespace, team = scope.month or last_month(now), scope.namespace, scope.team
     months = sorted({*months_until(month), *months_until(month_of(now))})
-    records, incomplete = await read_records(cluster, operator_namespace, months)
-    selected = [
-        record
-        for record in records
-        if namespace in (None, record.namespace) and team in (None, record.team) and month_of(record.ended) <= month
-    ]
+    records, incomplete = await read_records(cluster, scope.operator_namespace, months)
+    selected = [record for record in records if scope.holds(record) and month_of(record.ended) <= month]
     # Only records have a team, so unrecorded Incidents cannot be attributed to one.
     unrecorded = await _list_unrecorded(cluster, namespace, month) if team is None else []
     missing = [earlier for earlier in incomplete if earlier <= month]
     empty_headline = nothing_in(month, namespace, team, records, now)
-    report = month_report(selected, month, describe_scope(namespace, team), missing, now, empty_headline, unrecorded)
+    report = month_report(selected, month, str(scope), missing, now, empty_headline, unrecorded)
     return MonthData(month, selected, redact(report))
-
-
-def describe_scope(namespace: str | None, team: str | None) -> str:
-    """Describe a report's filters for its title."""
-    filters = (f"{label} {value}" for label, value in (("team", team), ("namespace", namespace)) if value)
-    return ", ".join(filters) or "all namespaces"
 
 
 async def _list_unrecorded(cluster: Cluster, namespace: str | None, month: str) -> list[str]:
