@@ -17,7 +17,7 @@ _HEAD = """\
 
 Every guard must pass immediately before each write. The executor evaluates them in this order and records results in
 `status.execution.guards`, omitting plain passes. Agents evaluate the same guards before they propose a
-plan and before they vote. See [troubleshooting](../why-nothing-was-done.md#guards) for each reason. A
+plan and before they vote. See [troubleshooting](../troubleshooting.md#guards) for each reason. A
 reason marked *temporary* clears with time, and the plan is deferred until then.
 
 | guard | check | refusal reasons |
